@@ -68,6 +68,7 @@ FUNCTIONS = {
     ),
     "_node.checks": ("speaking_against",),
     "_node.installation": ("of_installation",),
+    "_outcome": ("coverage", "objection"),
 }
 
 
