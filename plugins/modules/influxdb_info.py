@@ -98,6 +98,7 @@ metadata:
             - Name, duration, shard_group_duration, replica_n and whether it is the default.
             - Durations are as the server writes them, C(0s) being for ever. Releases before 0.12 do not show shard_group_duration, which
               is then null.
+            - InfluxDB 1.12 and later also report future_write_limit and past_write_limit.
           type: list
           elements: dict
           sample: [{name: autogen, duration: 0s, shard_group_duration: 168h0m0s, replica_n: 1, default: true}]

@@ -17,12 +17,11 @@ from typing import Any, ClassVar
 
 from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible.module_utils.common.parameters import remove_values
 from ansible.plugins.action import ActionBase
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import driven
 
 Answer = dict[str, Any]
@@ -114,8 +113,7 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
             answer = {"changed": False, **module.answer(params, check_mode)}
         except FleetError as error:
             answer = failure(str(error), **error.facts)
-    shown: Answer = remove_values({**answer, "invocation": {"module_args": params}}, validation._no_log_values)
-    return shown
+    return without_secrets(answer, params, validation._no_log_values)
 
 
 def failure(message: str, **facts: Any) -> Answer:

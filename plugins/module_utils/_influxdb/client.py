@@ -107,9 +107,9 @@ class Client(object):
 
     def ping(self):
         # type: () -> Dict[str, Optional[str]]
-        """Version and build of the server. No credentials are needed, and none are sent."""
+        """Version and build of the server."""
         with _explained(self.url):
-            response = self._anonymous.request("ping", expected_response_code=204)
+            response = self._ping()
         found = response.headers.get("X-Influxdb-Version")
         if not found:
             raise FleetError(
@@ -119,6 +119,20 @@ class Client(object):
                 reason="server",
             )
         return {"version": canonical(found), "build": response.headers.get("X-Influxdb-Build")}
+
+    def _ping(self):
+        # type: () -> Any
+        """With ping-auth-enabled the 401 still names the version. Only a proxy's 401 does not, and needs the credentials."""
+        try:
+            return self._anonymous.request("ping", expected_response_code=204)
+        except InfluxDBClientError as error:
+            if error.code not in (401, 403):
+                raise
+            # The library's exception has no headers.
+            refusal = self._anonymous.request("ping", expected_response_code=error.code)
+        if refusal.headers.get("X-Influxdb-Version"):
+            return refusal
+        return self._transport.request("ping", expected_response_code=204)
 
     def asks_for_password(self):
         # type: () -> bool
@@ -165,12 +179,12 @@ class Client(object):
             params["db"] = database
         with _explained(self.url):
             response = transport.request("query", params=params, stream=True)
-            for document in itertools.chain.from_iterable(_documents(response.iter_content(PIECE))):
+            for document in itertools.chain.from_iterable(documents(response.iter_content(PIECE))):
                 for series, values in _series(document, text):
                     yield Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
 
 
-def _documents(pieces):
+def documents(pieces):
     # type: (Iterable[bytes]) -> Iterator[List[Any]]
     """The JSON documents of a stream, as many at once as are complete, however it was cut.
 

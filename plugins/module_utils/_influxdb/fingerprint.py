@@ -12,12 +12,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import datetime
 import hashlib
 import json
 import re
 
-from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native, to_text
+from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
@@ -27,6 +26,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
     read_metadata,
     read_shards,
     version_tuple,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_diff import (
+    metadata_additions,
+    metadata_differences,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
+    BILLION,
+    format_time,
+    parse_time,
 )
 
 try:
@@ -44,9 +52,6 @@ SAMPLED = 20
 BUCKET = ("database", "policy", "start", "end")
 """What names a time range."""
 
-BILLION = 10**9
-EPOCH = datetime.datetime(1970, 1, 1)
-TIME = re.compile(r"^(\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:[Zz]|([+-])(\d\d):(\d\d))$")
 FIRST_TIME = -(2**63)
 """The server knows no earlier time. Of the shard group around it, in September 1677, one and the same server finds points in some queries
 and not in others, and differently after a restart (observed), so that it is not counted."""
@@ -60,7 +65,6 @@ def fingerprint(params, client, clock):
         after = take(client, params["level"], params["until"], params["row_budget"], started, container_to_text(params["databases"] or []))
         if params["samples"]:
             after["samples"] = list(take_samples(client, after["buckets"], params["samples"], after["until"]))
-        refuse_masking(after, params["password"])
         return dict(_verdict(None, 0, 0), additions=[], fingerprint=after, seconds=round(clock() - started, 3))
     # Python 2.7 hands over bytes, which are not equal to the text that the server sends
     baseline = container_to_text(params["baseline"])
@@ -71,19 +75,8 @@ def fingerprint(params, client, clock):
     ended = clock()
     found = differences(baseline, after, ended, hides_blanks(client), params["compare_metadata"])
     verdict = _verdict(found, params["max_differences"], expired_buckets(baseline, ended))
-    return dict(verdict, additions=additions(baseline, after), fingerprint=after, seconds=round(ended - started, 3))
-
-
-def refuse_masking(taken, password):
-    # type: (Dict[str, Any], Optional[str]) -> None
-    """Ansible masks the password wherever it occurs in a result, in numbers too. Such a fingerprint would compare as a loss."""
-    if password and to_text(password) in json.dumps(taken, ensure_ascii=False):
-        raise FleetError(
-            "The password of the administrator is also a part of a name or number in the data, where Ansible would mask it",
-            "a password that the fingerprint does not contain",
-            "use an administrator with a longer password",
-            reason="credentials",
-        )
+    added = metadata_additions(baseline["metadata"], after["metadata"])
+    return dict(verdict, additions=added, fingerprint=after, seconds=round(ended - started, 3))
 
 
 def _verdict(found, most, expired):
@@ -575,83 +568,6 @@ def _expired(bucket, now):
     return bucket["expiry"] is not None and parse_time(bucket["expiry"]) <= now * BILLION
 
 
-def metadata_differences(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Databases, policies, continuous queries, subscriptions, users and grants have to be what they were; their order does not matter."""
-    was, now = _flat(before), _flat(after)
-    found = []
-    for thing in sorted(was):
-        if thing not in now:
-            found.append(u"{0} is gone".format(thing))
-        else:
-            found.extend(_changes(thing, was[thing], now[thing]))
-    return [to_native(sentence) for sentence in found]
-
-
-def additions(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """What metadata there is that was not before: people go on working, and nothing is lost by that."""
-    return [to_native(thing) for thing in sorted(set(_flat(after["metadata"])) - set(_flat(before["metadata"])))]
-
-
-def _changes(thing, was, now):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Properties that one of the two releases does not show (None) are no difference."""
-    return [
-        u"{0}: {1} was {2}, is {3}".format(thing, key, _shown(was[key]), _shown(now[key]))
-        for key in sorted(was)
-        if was[key] != now[key] and was[key] is not None and now[key] is not None
-    ]
-
-
 def _shown(value):
     # type: (Any) -> str
     return json.dumps(value, ensure_ascii=False, sort_keys=True)
-
-
-def _flat(metadata):
-    # type: (Dict[str, Any]) -> Dict[str, Dict[str, Any]]
-    """Every thing by what a person calls it, with the properties to compare."""
-    things = {}  # type: Dict[str, Dict[str, Any]]
-    for database in metadata["databases"]:
-        name = database["name"]
-        things[u'Database "{0}"'.format(name)] = {}
-        for kind, items in (
-            (u"Retention policy", database["retention_policies"]),
-            (u"Continuous query", database["continuous_queries"]),
-            (u"Subscription", database["subscriptions"]),
-        ):
-            for item in items:
-                path = u" of policy ".join(u'"{0}"'.format(item[key]) for key in ("name", "policy") if key in item)
-                things[u'{0} {1} of database "{2}"'.format(kind, path, name)] = _properties(item)
-    for user in metadata["users"]:
-        things[u'User "{0}"'.format(user["name"])] = _properties(user)
-    return things
-
-
-def _properties(item):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {key: item[key] for key in item if key not in ("name", "policy")}
-
-
-def parse_time(text):
-    # type: (str) -> int
-    """Nanoseconds since 1970 of an RFC3339 time. Exact, which floating point is not; years before 1900 included."""
-    try:
-        moment, fraction, sign, hours, minutes = TIME.findall(text)[0]
-        seconds = int((datetime.datetime.strptime(moment.upper(), "%Y-%m-%dT%H:%M:%S") - EPOCH).total_seconds())
-    except (IndexError, ValueError):
-        raise FleetError(
-            "{0!r} is not a time".format(to_native(text)), "RFC3339, such as 2026-11-21T06:00:00Z", "correct it"
-        )
-    if sign:
-        seconds -= int(sign + "1") * (int(hours) * 3600 + int(minutes) * 60)
-    return seconds * BILLION + int((fraction or "0").ljust(9, "0"))
-
-
-def format_time(nanoseconds):
-    # type: (int) -> str
-    """RFC3339 in UTC, with a fraction only where there is one."""
-    seconds, fraction = divmod(nanoseconds, BILLION)
-    text = (EPOCH + datetime.timedelta(seconds=seconds)).isoformat()
-    return text + (".{0:09d}".format(fraction).rstrip("0") if fraction else "") + "Z"

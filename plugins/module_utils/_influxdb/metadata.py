@@ -21,6 +21,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 INTERNAL = "_internal"
 """The database in which the server records itself: it changes all the time and is nobody's data."""
 
+WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
+"""Retention policy properties of 1.12 and later, with their columns."""
+
 NAMES_KEPT_SINCE = (0, 13)
 """The release from which on measurements with a blank or a comma in their name are found after a restart (influxdata/influxdb#6496).
 Observed: 0.10.3 forgets those with a comma, 0.11.1 and 0.12.2 both, 0.13.0 none."""
@@ -101,7 +104,7 @@ def _database(client, name, continuous_queries, subscriptions):
 
 def _policy(row):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {
+    policy = {
         "name": row["name"],
         "duration": row["duration"],
         # not shown before 0.12
@@ -109,6 +112,8 @@ def _policy(row):
         "replica_n": row["replicaN"],
         "default": row["default"],
     }
+    policy.update((key, row[column]) for key, column in WRITE_LIMITS.items() if column in row)
+    return policy
 
 
 def _subscription(row):

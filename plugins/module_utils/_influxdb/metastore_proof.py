@@ -19,6 +19,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import shards_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import SERIES
@@ -117,7 +118,7 @@ def _add_subscription(facts, database, policy, one):
     # type: (Facts, str, str, Dict[str, Any]) -> None
     facts["subscription", database, policy, one["name"]] = {
         "mode": one["mode"],
-        "list of destinations": u", ".join(sorted(one["destinations"])),
+        "list of destinations": u", ".join(sorted(mask_logins(url) for url in one["destinations"])),
     }
 
 

@@ -30,7 +30,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore, shard_export
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     INTERNAL,
     read_metadata,
@@ -38,6 +37,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_proof import nanoseconds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.writer import Nodes, Place, Writer
 
 try:

@@ -27,11 +27,8 @@ import zlib
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import (
-    alternating,
-    format_time,
-    parse_time,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import alternating
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
     HAS_SPACES,
     release,
@@ -80,25 +77,8 @@ def fingerprint(params, client, clock):
         before = unpack(params["baseline"])
         content = take_again(client, before)
         verdict = compare(before, content, params["max_differences"])
-        refuse_masking(verdict, params["password"])
     shown = show(content, started, params["password"])
     return dict(verdict, changed=False, fingerprint=shown, seconds=round(clock() - started, 3))
-
-
-def refuse_masking(verdict, password):
-    # type: (Dict[str, Any], Optional[str]) -> None
-    """Ansible masks the password in truths and numbers too. Who asks for the verdict would then take any text for yes."""
-    for key in ("equal", "difference_count"):
-        if password and to_text(password) in to_text(verdict[key]):
-            raise FleetError(
-                "The password of the administrator is a part of {0!r}, which Ansible would mask in the verdict".format(
-                    verdict[key]
-                ),
-                "a password that is no part of a number or a truth",
-                "use an administrator with a longer password",
-                reason="credentials",
-                differences=verdict["differences"],
-            )
 
 
 def take(client, params, now):

@@ -143,3 +143,11 @@ def test_what_takes_long_shows_how_far_it_is_and_ends_with_the_run(monkeypatch: 
     with pytest.raises(AnsibleActionFail, match="was ended"):
         plugin.run(None, {"inventory_hostname": "db1", **python("{{ mine }}")})
     assert said == ["db1  work: 1/3 databases", "db1  work: 1/3 databases; b, 7 rows"]
+
+
+@pytest.mark.parametrize("password", ["admin", "1"])
+def test_a_password_does_not_alter_facts(password: str) -> None:
+    facts = {"users": ["admin"], "values": 10, "version": "1.8.10"}
+    shown = _in_process.execute(module(lambda params, check: facts), {"password": password}, False)
+    assert {key: shown[key] for key in facts} == facts
+    assert shown["invocation"]["module_args"]["password"] != password

@@ -237,3 +237,14 @@ def test_a_missing_or_old_library_is_told(monkeypatch):
         influxdb_client.connect(PARAMS)
     assert "influxdb" in str(caught.value)
     assert caught.value.facts == {"exception": "Traceback ...", "reason": "library"}
+
+
+@pytest.mark.parametrize(("headers", "version"), [({"X-Influxdb-Version": "1.8.10"}, "1.8.10"), ({}, "1.12.4")])
+def test_ping_that_needs_authentication(headers, version):
+    class Refusing(object):
+        def request(self, _url, expected_response_code):
+            if expected_response_code != 401:
+                raise exceptions.InfluxDBClientError(b"unable to parse authentication credentials", 401)
+            return Response(headers, [])
+
+    assert client_of(Transport({}, "1.12.4"), Refusing()).ping()["version"] == version

@@ -318,14 +318,6 @@ def test_a_password_that_is_in_the_one_alphabet_is_not_in_the_other():
         assert fp.pack(text, password) == plain
 
 
-@pytest.mark.parametrize("password", ["alse", "False", "1", "e"])
-def test_a_verdict_that_ansible_would_mask_is_refused(password):
-    before = fingerprint(Client())["fingerprint"]
-    error = failure(fingerprint, Client(answers={}), baseline=before, password=password)
-    assert error.facts == {"reason": "credentials", "differences": ['Database "test", series "cpu": 3 rows before, none after']}
-    assert "longer password" in str(error)
-
-
 def test_what_is_no_fingerprint_is_refused():
     taken = fingerprint(Client())["fingerprint"]
     for content in (None, "", "x", u"\xe9", taken["content"][:-2], taken["content"] + "0", taken["content"][2:], fp.pack("{}", None)):

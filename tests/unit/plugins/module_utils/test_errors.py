@@ -1,0 +1,62 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import subprocess
+import sys
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import without_secrets
+
+MODULE = """
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+module = AnsibleModule({"password": {"no_log": True}, "facts": {"type": "dict"}})
+def action():
+    if not module.params["facts"]:
+        raise FleetError("Refused " + module.params["password"], reason="credentials")
+    return module.params["facts"]
+run(module, action)
+"""
+
+
+def output_of(**arguments):
+    process = subprocess.Popen([sys.executable, "-c", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    return process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": dict(arguments, _ansible_verbosity=4)}).encode())[0].decode()
+
+
+@pytest.mark.parametrize("password", ["admin", "telegraf_production", "1"])
+def test_a_password_does_not_alter_facts(password):
+    facts = {"names": {"errors": ["admin", "telegraf_production"]}, "count": 1, "differences": ['User "admin": 1 value']}
+    result = json.loads(output_of(password=password, facts=facts))
+    assert {key: result[key] for key in facts} == facts
+
+
+def test_a_failure_prints_no_password():
+    output = output_of(password="hunter2")
+    assert "hunter2" not in output
+    assert (json.loads(output)["msg"], json.loads(output)["failed"]) == ("Refused ********.", True)
+
+
+@pytest.mark.parametrize(
+    ("secret", "result", "expected"),
+    [
+        ("admin", {"msg": "an administrator, p=admin"}, {"msg": "an administrator, p=********"}),
+        ("1", {"msg": "1.8.1 refuses '1'"}, {"msg": "1.8.1 refuses '********'"}),
+        ("pw", {"msg": "u%3Apw a\\npw"}, {"msg": "u%3A******** a\\n********"}),
+        (u"long s\xe9cret", {"nodes": [{"error": u"xlong s\xe9cretx"}]}, {"nodes": [{"error": "x********x"}]}),
+        ("pw", {"any": ["Refused pw. What to do: x"]}, {"any": ["Refused ********. What to do: x"]}),
+        ("admin", {"urls": ["http://admin:admin@db"]}, {"urls": ["http://admin:********@db"]}),
+        ("server", {"failed": True, "reason": "server", "sent": "server"}, {"failed": True, "reason": "server", "sent": "********"}),
+    ],
+)
+def test_where_secrets_are_masked(secret, result, expected):
+    masked = without_secrets(result, {"password": secret}, {secret})
+    assert masked.pop("invocation") == {"module_args": {"password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}}
+    assert masked == expected
