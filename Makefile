@@ -8,9 +8,9 @@ LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
 # What "make test" runs, in this order. "b:a": without a passed, b is not tried. "b+c": side by side.
-PHASES ?= lint+docs-lint+package+lab units+sanity molecule:lab+sample:lab
+PHASES ?= lint+docs-lint+package+lab units+sanity engine:lab molecule:lab+sample:lab
 
-.PHONY: help test lint docs-lint units sanity package lab molecule sample faults real bench demo format clean
+.PHONY: help test lint docs-lint units engine sanity package lab molecule sample faults real bench demo format clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-10s %s\n", $$1, $$2 }'
@@ -26,6 +26,10 @@ docs-lint: ## plugin and role documentation, changelog fragments
 
 units: ## unit tests on every Python (PYTHONS="3.11", TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/units.py
+
+engine: ## tests against a real influxd on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
+	@$(LAB) setup
+	@$(PYTHON) tests/tools/engine.py
 
 sanity: ## ansible-test sanity on the oldest and the newest ansible-core (CORES="2.16")
 	@$(PYTHON) tests/tools/sanity.py

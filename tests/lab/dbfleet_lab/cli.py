@@ -12,11 +12,11 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from dbfleet_lab import artifacts, check, host, packages, record, server
+from dbfleet_lab import artifacts, check, host, packages, production, record, server
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.fleet import Fleets
 from dbfleet_lab.images import IMAGES
-from dbfleet_lab.node import BARE, NODATA, RECORDED, SMALL
+from dbfleet_lab.node import BARE, NODATA, PRODUCTION, RECORDED, SMALL
 from dbfleet_lab.podman import LABEL, Podman
 from dbfleet_lab.product import FleetSpec
 from dbfleet_lab.products import DATABASES
@@ -76,6 +76,8 @@ def _up(options: argparse.Namespace) -> None:
         https=options.https,
         balancers=options.balancers,
         keep_bytecode=options.keep_bytecode,
+        size=options.size,
+        indexes=options.index,
     )
     inventory = FLEETS.up(database, spec, options.inventory)
     print(f"up in {time.monotonic() - start:.1f} s, inventory:", file=sys.stderr)
@@ -137,6 +139,13 @@ def _mix(text: str) -> tuple[tuple[str, int], ...]:
     return tuple((image, int(number)) for image, _equals, number in pairs)
 
 
+def _indexes(text: str) -> tuple[str, ...]:
+    names = tuple(text.split(","))
+    if not set(names) <= {"inmem", "tsi1"}:
+        raise argparse.ArgumentTypeError(f"expected inmem, tsi1 or a comma-separated list of them, found {text!r}")
+    return names
+
+
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="lab", description="Packages, images and fleets of containers to test on.")
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
@@ -180,9 +189,13 @@ def _parser() -> argparse.ArgumentParser:
     )
     up.add_argument(
         "--data",
-        choices=[SMALL, RECORDED, NODATA],
+        choices=[SMALL, PRODUCTION, RECORDED, NODATA],
         default=SMALL,
-        help="fixture data to load, or the folder of a real server of the version (default: small)",
+        help="fixture data, production-shaped data, or the directory of a real server of the version (default: small)",
+    )
+    up.add_argument("--size", choices=production.SIZES, default="tiny", help="size of production data (default: tiny)")
+    up.add_argument(
+        "--index", type=_indexes, default=(), metavar="TYPE,...", help="inmem or tsi1; several are assigned in rotation"
     )
     up.add_argument("--auth", action="store_true", help="switch authentication on (influxdb)")
     up.add_argument(

@@ -28,14 +28,19 @@ class Influx:
     address: str
     credentials: tuple[str, str] | None = None
     ca: Path | None = None
+    port: int = PORT
     _connection: http.client.HTTPConnection = field(init=False, repr=False)
 
     def __post_init__(self) -> None:
         if self.ca:
             context = ssl.create_default_context(cafile=str(self.ca))
-            self._connection = http.client.HTTPSConnection(self.address, PORT, timeout=60, context=context)
+            self._connection = http.client.HTTPSConnection(self.address, self.port, timeout=60, context=context)
         else:
-            self._connection = http.client.HTTPConnection(self.address, PORT, timeout=60)
+            self._connection = http.client.HTTPConnection(self.address, self.port, timeout=60)
+
+    def close(self) -> None:
+        """Close the connection; the next request opens a new one."""
+        self._connection.close()
 
     def wait(self, limit: float = PATIENCE) -> str:
         """Wait until the server answers /ping; returns the version it gives."""
@@ -51,14 +56,14 @@ class Influx:
                     ) from error
                 time.sleep(0.1)
 
-    def query(self, statement: str, tolerate: str | None = None) -> list[dict[str, Any]]:
+    def query(self, statement: str, tolerate: str | None = None, **parameters: str) -> list[dict[str, Any]]:
         """Run one InfluxQL statement; an error that holds the text `tolerate` counts as an empty answer.
 
         Before 0.13 no other method than GET is taken, and later releases take it too. A long answer comes in pieces, each with a
         part of a series: in one piece, older releases cut it off after 10,000 rows.
         """
         found: list[dict[str, Any]] = []
-        for piece in _pieces(self._call("GET", "/query", {"q": statement, "chunked": "true"}).body):
+        for piece in _pieces(self._call("GET", "/query", {"q": statement, "chunked": "true", **parameters}).body):
             result = piece["results"][0] if "results" in piece else piece
             if error := result.get("error"):
                 if tolerate and tolerate in error:

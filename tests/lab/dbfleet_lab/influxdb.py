@@ -9,13 +9,14 @@ import re
 from collections.abc import Mapping
 from datetime import datetime, timezone
 from functools import partial
+from pathlib import Path
 from typing import Any
 
-from dbfleet_lab import fixture, influx_packages, influxdb_0_11, keys, packages
+from dbfleet_lab import fixture, influx_packages, influxd, influxdb_0_11, keys, packages, production
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.influx import Influx
 from dbfleet_lab.keys import Certificate
-from dbfleet_lab.node import RECORDED, SMALL, Node
+from dbfleet_lab.node import PRODUCTION, RECORDED, SMALL, Node
 from dbfleet_lab.podman import Podman
 from dbfleet_lab.product import Database, Fleet, FleetSpec, side_by_side
 from dbfleet_lab.shell import LabError
@@ -63,6 +64,10 @@ class InfluxDB(Database):
     def provision(self, fleet: Fleet) -> None:
         side_by_side(partial(_provision, fleet), fleet.of(self))
 
+    def host_variables(self, fleet: Fleet, node: Node) -> dict[str, Any]:
+        model = {"lab_model": str(model_file(node, fleet.cache))} if node.data == PRODUCTION else {}
+        return {**super().host_variables(fleet, node), **model}
+
     def variables(self, fleet: Fleet) -> dict[str, Any]:
         variables = {}
         if fleet.spec.auth:
@@ -82,6 +87,11 @@ def client(node: Node, cache: Cache) -> Influx:
     return Influx(node.address, _admin(node.data) if node.auth else None, keys.authority(cache) if node.https else None)
 
 
+def model_file(node: Node, cache: Cache) -> Path:
+    """Return the file with the model of a node's production data."""
+    return cache.part("fleets") / node.fleet / f"{node.name}.model.json"
+
+
 def start(node: Node, podman: Podman, cache: Cache) -> str:
     """Start the service and wait until it answers; returns the version it gives."""
     node.run(podman, "service", "influxdb", "start")
@@ -90,16 +100,49 @@ def start(node: Node, podman: Podman, cache: Cache) -> str:
 
 def _provision(fleet: Fleet, node: Node) -> None:
     node.install(fleet.podman, packages.find(fleet.cache, node.product, node.version, node.kind.packages))
+    if node.data == PRODUCTION or node.auth or node.https or fleet.spec.indexes:
+        _reset(node, fleet.podman)
     if node.kind.systemd:
         _outlive_the_server(node, fleet.podman)
     _configure(
         node, fleet.podman, keys.certificate(fleet.cache, fleet.folder, node.name, node.address) if node.https else None
     )
+    if indexes := fleet.spec.indexes:
+        _set_index(node, fleet.podman, indexes[fleet.nodes.index(node) % len(indexes)])
     if node.data == RECORDED:
         _unpack(node, fleet.podman)
     version = start(node, fleet.podman, fleet.cache)
+    if node.data == PRODUCTION:
+        model = production.load(
+            client(node, fleet.cache), fleet.spec.size, node.name, partial(_flush, node, fleet.podman)
+        )
+        model.save(model_file(node, fleet.cache))
     data = InfluxDB().load(node, fleet.cache) if node.data == SMALL else f"data: {node.data}"
     print(f"{node.name}: {node.image} at {node.address}, influxdb {version}, {data}", flush=True)
+
+
+def _reset(node: Node, podman: Podman) -> None:
+    """Stop a server that its package started with the default configuration, as Debian's does, and remove its data."""
+    script = (
+        f"if pgrep -x influxd; then service influxdb stop && rm -rf {STORAGE}/data {STORAGE}/meta {STORAGE}/wal; fi"
+    )
+    node.run(podman, "sh", "-c", script)
+
+
+def _set_index(node: Node, podman: Podman, index: str) -> None:
+    config = node.run(podman, "cat", CONFIG)
+    settings = {"index-version": f'"{index}"'}
+    if index == "tsi1" and "max-index-log-file-size" in config:
+        # A small log makes the index reach .tsi files with few series, as it does in production with many.
+        settings["max-index-log-file-size"] = '"1k"'
+    podman.write(node.container, CONFIG, _with_settings(config, "data", settings))
+
+
+def _flush(node: Node, podman: Podman) -> None:
+    scratch = "/root/flush"
+    for database in production.DATABASES:
+        node.run(podman, "influxd", *influxd.flush_arguments(database, scratch))
+    node.run(podman, "rm", "-r", scratch)
 
 
 def _configure(node: Node, podman: Podman, server: Certificate | None) -> None:

@@ -19,7 +19,7 @@ from dbfleet_lab.shell import PATIENCE, LabError
 
 BARE = "none"
 # Kinds of data; NODATA is none.
-SMALL, RECORDED, NODATA = "small", "recorded", "none"
+SMALL, PRODUCTION, RECORDED, NODATA = "small", "production", "recorded", "none"
 
 
 @dataclass(frozen=True)

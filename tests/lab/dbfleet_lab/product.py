@@ -14,7 +14,7 @@ from typing import Any, ClassVar, TypeVar
 
 from dbfleet_lab import genuine
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.node import BARE, SMALL, Node
+from dbfleet_lab.node import BARE, PRODUCTION, SMALL, Node
 from dbfleet_lab.podman import Podman
 from dbfleet_lab.shell import LabError
 
@@ -36,6 +36,10 @@ class FleetSpec:
     https: bool = False
     balancers: int = 0
     keep_bytecode: bool = False
+    size: str = "tiny"
+    """The size of production data."""
+    indexes: tuple[str, ...] = ()
+    """InfluxDB index types, assigned to the nodes in rotation."""
 
     @property
     def images(self) -> list[str]:
@@ -106,6 +110,8 @@ class Database(Product):
         there = sorted({*self.versions, *genuine.versions(self.name), BARE})
         if spec.version not in there:
             raise LabError(f"there is no {self.name} {spec.version}, only {', '.join(there)}")
+        if (spec.data == PRODUCTION or spec.indexes) and (self.name != "influxdb" or not spec.version.startswith("1.")):
+            raise LabError(f"--data {PRODUCTION} and --index need the product influxdb in a 1.x version")
 
     def products(self, _spec: FleetSpec) -> list[Product]:
         """What such a fleet consists of, in the order in which it is set up."""

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Real InfluxDB servers on loopback. Each test gets its own, and they are stopped when it ends."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack
+
+import pytest
+
+from dbfleet_lab import production
+from dbfleet_lab.influxd import Influxd, default_binary
+
+
+@pytest.fixture(scope="session")
+def binary():
+    return default_binary()
+
+
+@pytest.fixture
+def start_server(binary, tmp_path_factory):
+    """A function that starts an empty server: start_server({"http": {"auth-enabled": True}}, credentials=ADMIN)."""
+    with ExitStack() as servers:
+
+        def start(config=None, credentials=None):
+            return servers.enter_context(Influxd(tmp_path_factory.mktemp("influxd"), binary, config, credentials))
+
+        yield start
+
+
+@pytest.fixture
+def index():
+    """The index type of `server`. Override it with @pytest.mark.parametrize("index", ["inmem", "tsi1"])."""
+    return "inmem"
+
+
+@pytest.fixture
+def server(start_server, index):
+    """A running, empty server."""
+    return start_server({"data": {"index-version": index}})
+
+
+@pytest.fixture
+def model(server):
+    """The model of the tiny production data, which this fixture loads into `server`."""
+    return production.load(server.client(), "tiny", flush=server.flush)
