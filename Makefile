@@ -8,15 +8,24 @@ LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
 # What "make test" runs, in this order. "b:a": without a passed, b is not tried. "b+c": side by side.
-PHASES ?= lint+docs-lint+package+lab units+sanity engine:lab molecule:lab+sample:lab
+PHASES ?= lint+docs-lint+package+lab units+sanity engine:lab molecule:lab+smoke:lab
+# What "make test-all" adds.
+EXTRA_PHASES := units-extra+sanity-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units engine sanity package lab molecule sample faults real bench demo format clean
+.PHONY: test-all test-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-10s %s\n", $$1, $$2 }'
+	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-13s %s\n", $$1, $$2 }'
 
 test: ## everything CI runs, with a table of timings (PHASES="lint units" for fewer)
 	@$(PYTHON) tests/tools/phases.py $(PHASES)
+
+test-all: ## "make test" plus the rest of the matrix; run it before a release
+	@$(PYTHON) tests/tools/phases.py $(PHASES) $(EXTRA_PHASES)
+
+test-extra: ## only what "make test-all" adds to "make test"
+	@$(PYTHON) tests/tools/phases.py lab $(EXTRA_PHASES)
 
 lint: ## ruff, mypy, yamllint, shellcheck, ansible-lint
 	@$(PYTHON) tests/tools/lint.py
@@ -24,15 +33,21 @@ lint: ## ruff, mypy, yamllint, shellcheck, ansible-lint
 docs-lint: ## plugin and role documentation, changelog fragments
 	@$(PYTHON) tests/tools/docs_lint.py
 
-units: ## unit tests on every Python (PYTHONS="3.11", TESTS="tests/unit/...")
+units: ## unit tests on the oldest and the newest Python (PYTHONS="3.11", TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/units.py
+
+units-extra: ## unit tests on the Pythons in between
+	@$(PYTHON) tests/tools/units.py --extra
 
 engine: ## tests against a real influxd on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
 	@$(LAB) setup
 	@$(PYTHON) tests/tools/engine.py
 
-sanity: ## ansible-test sanity on the oldest and the newest ansible-core (CORES="2.16")
+sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.21")
 	@$(PYTHON) tests/tools/sanity.py
+
+sanity-extra: ## ansible-test sanity on the newest ansible-core, with pylint
+	@$(PYTHON) tests/tools/sanity.py --extra
 
 package: ## build, import as Galaxy does, install, show every plugin's documentation
 	@$(PYTHON) tests/tools/package.py
@@ -44,6 +59,12 @@ lab: ## what the scenarios run on: packages, images
 molecule: lab ## every Molecule scenario (SCENARIO="influxdb")
 	@$(PYTHON) tests/tools/molecule.py
 
+smoke: lab ## two faults of the sample: a version that does not start, and a killed run
+	@tests/faults/run -m smoke
+
+sample-extra: lab ## the rest of the sample
+	@tests/faults/run --numprocesses 2 -m "sample and not smoke"
+
 sample: lab ## one fault of each kind on real nodes
 	@tests/faults/run --numprocesses 2 -m sample
 
@@ -53,7 +74,7 @@ faults: lab ## every fault: upgrades that are killed, cut off and broken on purp
 
 # The lab, whoever starts it, takes these in place of its own.
 real: export DBFLEET_LAB_PACKAGES = $(abspath $(PACKAGES))
-real: lab ## upgrades with the vendors' packages, there and back (PACKAGES=FOLDER, FROM="1.3.9", TO, PATHS, ALL=1)
+real: lab ## upgrades with the vendors' packages, there and back (PACKAGES=FOLDER, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
 	@tests/real/run
 
 bench: lab ## how long upgrades and proofs take

@@ -11,6 +11,7 @@ from conftest import BAD, Fleet
 
 
 @pytest.mark.sample
+@pytest.mark.smoke
 def test_a_release_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet]) -> None:
     cluster = fleet("--nodes", "2", "--cluster", "east")
     with cluster.writer("influx1") as writer:

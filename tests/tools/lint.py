@@ -8,7 +8,6 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -18,19 +17,6 @@ import venvs
 PLUGINS = "ansible_collections/dbfleet/upgrade/plugins"
 # Folders of plugins that mypy checks; those that run on nodes have their types in comments.
 TYPED_PLUGINS = ["action", "callback", "filter", "module_utils", "modules", "plugin_utils"]
-# Other typed code, and the folders its imports start from.
-TYPED_HELPERS = {
-    "tests/tools": "tests/tools",
-    "tests/lab/dbfleet_lab": "tests/lab",
-    "tests/lab/couchdb/couchdb_sim": "tests/lab/couchdb",
-    "tests/lab/cloudant/cast": "tests/lab/cloudant:tests/lab/couchdb",
-    "tests/lab/influxdb_enterprise/enterprise_sim": "tests/lab/influxdb_enterprise",
-    "tests/lab/influxdb_legacy/influxdb_sim": "tests/lab/influxdb_legacy",
-    "tests/bench/dbfleet_bench": "tests/bench:tests/tools:tests/lab",
-    "tests/faults": "tests/faults:tests/tools:tests/lab",
-    # The last one is where the collection is found by its name.
-    "tests/real/dbfleet_real": "tests/real:tests/tools:tests/lab:../../..",
-}
 
 
 def first_line(file: Path) -> bytes:
@@ -45,23 +31,11 @@ def shell_scripts(collection: Path) -> list[str]:
     return [name for name in files if first_line(collection / name).endswith((b"/sh", b"bash", b"bash -eu"))]
 
 
-def type_checks(mypy: Path, collection: Path) -> dict[str, Callable[[], None]]:
-    """Return mypy's jobs: the plugins are one program, each helper is one."""
-    command: list[str | Path] = [
-        mypy,
-        "--cache-dir",
-        common.CACHE / "mypy",
-        "--config-file",
-        collection / "pyproject.toml",
-    ]
+def check_types(mypy: Path, collection: Path) -> None:
+    """Run mypy over the plugins. Tests and their tools need no annotations."""
     root = common.collections_path(collection)
-    plugins = [f"{PLUGINS}/{kind}" for kind in TYPED_PLUGINS if any((root / PLUGINS / kind).glob("*.py"))]
-    jobs: dict[str, Callable[[], None]] = {
-        "mypy plugins": partial(common.run, *command, *plugins, cwd=root, env={"MYPYPATH": str(root)})
-    }
-    for code, base in TYPED_HELPERS.items():
-        jobs[f"mypy {code}"] = partial(common.run, *command, code, cwd=collection, env={"MYPYPATH": base})
-    return jobs
+    options: list[str | Path] = ["--cache-dir", common.CACHE / "mypy", "--config-file", collection / "pyproject.toml"]
+    common.run(mypy, *options, *(f"{PLUGINS}/{kind}" for kind in TYPED_PLUGINS), cwd=root, env={"MYPYPATH": str(root)})
 
 
 def check_shell(shellcheck: Path, collection: Path) -> None:
@@ -86,7 +60,7 @@ def lint() -> bool:
                 common.run, tools / "ruff", "check", "--no-cache", "--output-format", "concise", ".", cwd=tree
             ),
             "ruff format": partial(common.run, tools / "ruff", "format", "--no-cache", "--check", ".", cwd=tree),
-            **type_checks(tools / "mypy", tree),
+            "mypy": partial(check_types, tools / "mypy", tree),
             "yamllint": partial(common.run, tools / "yamllint", "--strict", ".", cwd=tree),
             "shellcheck": partial(check_shell, tools / "shellcheck", tree),
             "ansible-lint": partial(common.run, tools / "ansible-lint", "--nocolor", cwd=tree, env=ansible),

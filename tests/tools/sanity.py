@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run ansible-test sanity on the oldest and the newest ansible-core, two jobs at a time. CORES="2.16" narrows them.
+"""Run ansible-test sanity on the oldest ansible-core, or with --extra on the newest. CORES="2.16 2.21" overrides both.
 
 ansible-test gets a home folder of its own: it keeps its environments there, and fetches a pip for each from a host that
 a build machine may not reach. The pip that comes with Python does instead.
@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from functools import partial
 from pathlib import Path
 
@@ -92,7 +93,7 @@ def run_sanity(core: str, name: str, *options: str) -> str:
 
 def sanity() -> bool:
     """Run the tests of all chosen cores."""
-    cores = common.chosen("CORES", CORES)
+    cores = common.chosen("CORES", CORES[1:] if sys.argv[1:] == ["--extra"] else CORES[:1])
     jobs = {}
     if CORES[-1] in cores:
         # It takes as long as all others, uses one processor, and finds what that of older cores does.

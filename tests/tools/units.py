@@ -1,15 +1,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the unit tests, two Pythons at a time: those of node code on the Pythons of old nodes and on the newest, those of controller code
-where ansible-core runs, those of the lab on one Python.
+"""Run the unit tests on the oldest and the newest Python, or with --extra on those in between.
 
-PYTHONS="2.7 3.11" narrows the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests.
+Old Pythons run the tests of node code, the newest runs everything, and the others run the tests of controller code.
+
+PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests.
 """
 
 from __future__ import annotations
 
 import os
 import shutil
+import sys
 from functools import partial
 from pathlib import Path
 
@@ -83,13 +85,11 @@ def units() -> bool:
     collection = common.copy_tree("units")
     make_packages(collection)
     node_path = node_ansible(common.empty_folder("node"))
-    versions = common.chosen("PYTHONS", venvs.acceptable_pythons("units"))
+    oldest, *middle, newest = venvs.acceptable_pythons("units")
+    extra = sys.argv[1:] == ["--extra"]
+    versions = common.chosen("PYTHONS", middle if extra else [oldest, newest])
     controllers = list(filter(runs_controller_code, versions))
-    # The oldest of them runs those of the lab, the newest those of node code.
-    left_out = {
-        version: [OF_THE_LAB] * (version != controllers[0]) + NODE_TESTS * (version != controllers[-1])
-        for version in controllers
-    }
+    left_out = {version: [OF_THE_LAB, *NODE_TESTS] for version in (controllers if extra else controllers[:-1])}
     runs = {
         version: partial(run_tests, version, collection, node_path, left_out.get(version, [])) for version in versions
     }
