@@ -16,6 +16,7 @@ from dbfleet_lab import genuine
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.podman import Podman
 from dbfleet_lab.shell import LabError
+from dbfleet_real.chain import run_chain
 from dbfleet_real.fleet import PASSED, Fleet
 from dbfleet_real.matrix import Upgrade, chosen, neighbours, possible
 from dbfleet_real.rehearsal import Rehearsal
@@ -28,6 +29,8 @@ COLUMNS = ("path", "from", "to", "on", "upgrade", "again", "back", "away")
 
 def rehearse_all(there: user.Installation) -> bool:
     """Rehearse what is asked for, and say whether all of it passed."""
+    if versions := common.chosen("CHAIN", []):
+        return common.attempt(f"{' -> '.join(versions)} and back", lambda: run_chain(there, versions))
     folder, podman = common.empty_folder("real"), Podman(Cache.of_user())
     tried: list[Fleet] = []
     for (product, target), upgrades in by_target(asked_for()).items():

@@ -6,13 +6,14 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import combinations
+from itertools import combinations, pairwise
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import resolve
 from dbfleet_lab import influxdb_0_11
 from dbfleet_lab.genuine import Genuine
 from dbfleet_lab.node import RECORDED, SMALL
+from dbfleet_lab.shell import LabError
 
 PRODUCTS = {"influxdb": "influxdb", "influxdb-data": "influxdb_cluster", "couchdb": "couchdb"}
 """The table's name of what is in a package. Those of meta nodes go with those of data nodes."""
@@ -82,3 +83,14 @@ def chosen(
     return [
         one for one in upgrades if one.path in paths and one.start.version in starts and one.target.version in targets
     ]
+
+
+def chain_packages(packages: Iterable[Genuine], versions: Sequence[str]) -> list[Genuine]:
+    """Return the InfluxDB package of each version in a chain of upgrades."""
+    available = {one.version: one for one in packages if one.product == "influxdb"}
+    if missing := [version for version in versions if version not in available]:
+        raise LabError(f"PACKAGES has no influxdb {', '.join(missing)}; it has: {', '.join(available) or 'none'}")
+    chain = [available[version] for version in versions]
+    if len(chain) < 2 or any(old.release >= new.release for old, new in pairwise(chain)):
+        raise LabError("CHAIN needs at least two versions, in ascending order")
+    return chain

@@ -110,23 +110,30 @@ class Rehearsal:
         settings = {
             "fleet_target_version": target.version,
             "fleet_package": {"file": package(target)},
-            "fleet_report_dir": str(self.folder / name),
-            "fleet_cache_dir": str(self.folder / "cache"),
             **self.server.settings,
             **extra,
         }
-        others = [word for fleet in fleets[1:] for word in ("-i", str(fleet.inventory))]
-        command = self.there.command(playbook, fleets[0].inventory, settings, *others)
-        process = self.there.start(command, self.folder / f"{name}.txt")
-        try:
-            process.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            os.killpg(process.pid, signal.SIGKILL)
-        file = self.folder / name / "report.json"
-        if not file.exists():
-            return {"verdict": f"exit code {process.returncode} and no report, see {name}.txt", "nodes": []}
-        report: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
-        return report
+        return run_playbook(self.there, playbook, [fleet.inventory for fleet in fleets], settings, self.folder / name)
+
+
+def run_playbook(
+    installation: user.Installation, playbook: str, inventories: Sequence[Path], settings: dict[str, Any], reports: Path
+) -> dict[str, Any]:
+    """Run a playbook and return its report. Its output goes to a .txt file beside the report directory."""
+    settings = {"fleet_report_dir": str(reports), "fleet_cache_dir": str(reports.parent / "cache"), **settings}
+    others = [word for inventory in inventories[1:] for word in ("-i", str(inventory))]
+    process = installation.start(
+        installation.command(playbook, inventories[0], settings, *others), Path(f"{reports}.txt")
+    )
+    try:
+        process.wait(PATIENCE)
+    except subprocess.TimeoutExpired:
+        os.killpg(process.pid, signal.SIGKILL)
+    file = reports / "report.json"
+    if not file.exists():
+        return {"verdict": f"exit code {process.returncode} and no report, see {reports.name}.txt", "nodes": []}
+    report: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
+    return report
 
 
 def package(target: Genuine) -> str:

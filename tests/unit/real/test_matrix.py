@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from dbfleet_real.matrix import Setting, Upgrade, chosen, neighbours, possible
+from dbfleet_real.matrix import Setting, Upgrade, chain_packages, chosen, neighbours, possible
 
 from dbfleet_lab.genuine import Genuine, choose
 from dbfleet_lab.shell import LabError
@@ -98,3 +98,16 @@ def test_old_shards_go_to_no_release_that_cannot_convert_them() -> None:
     files = {Path(version): ("influxdb", version, "amd64", "") for version in ("0.10.3", "1.4.3", "1.8.10")}
     recorded = [one for one in possible(choose(files)) if one.setting.data == "recorded"]
     assert shown(recorded) == ["influxdb_metastore 0.10.3 to 1.4.3, 1 node, recorded data"]
+
+
+def test_chain_finds_the_package_of_each_version(packages):
+    assert [one.file.name for one in chain_packages(packages, ["1.6.7", "1.8.10"])] == ["of Debian", "new.deb"]
+
+
+@pytest.mark.parametrize(
+    ("versions", "message"),
+    [("1.8.10", "at least two"), ("1.8.10 1.6.7", "ascending"), ("1.8.10 3.4.3", "no influxdb 3.4.3")],
+)
+def test_impossible_chain_is_refused(packages, versions, message):
+    with pytest.raises(LabError, match=message):
+        chain_packages(packages, versions.split())
