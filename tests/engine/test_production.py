@@ -29,6 +29,9 @@ def test_data_is_in_tsm_files_and_the_wal(server, model):
 def test_model_follows_clients_across_a_restart(server, model, tmp_path):
     with Clients(server.client(), model, interval=0.01) as clients:
         wait_until("every kind was sent", lambda: set(clients.acknowledged) == set(KINDS))
+    # No deletes here: with tsi1, the 1.6 engine can lose a series if it shuts down during one.
+    with Clients(server.client(), model, ["write", "overwrite", "grant"], interval=0.01) as clients:
+        wait_until("the clients started", lambda: clients.acknowledged.total() > 0)
         server.restart()
         goal = clients.acknowledged.total() + 2 * len(KINDS)
         wait_until("the clients resumed", lambda: clients.acknowledged.total() > goal)
