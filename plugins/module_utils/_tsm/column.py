@@ -1,0 +1,187 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The values of one field of one series in a shard, merged from TSM files, tombstones and the WAL as the server merges them.
+
+A column is a list of parts, oldest first; a later part overrides an earlier one. A part is (TsmFile, index entries, deleted ranges), or
+(None, log, b"") for the WAL.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import bisect
+import operator
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import RANGE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import ENTRY
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Block(object):
+    """Points from the timestamp first to last. rank: a higher one overrides a lower one."""
+
+    first = last = rank = 0
+    deleted = ()  # type: Sequence[Any]
+
+    def content(self):
+        # type: () -> Any
+        """Return the undecoded points."""
+        raise NotImplementedError
+
+    def decode(self):
+        # type: () -> Tuple[List[int], List[Any]]
+        raise NotImplementedError
+
+    def count(self):
+        # type: () -> int
+        return len(self.decode()[0])
+
+    def first_value(self):
+        # type: () -> Any
+        return self.decode()[1][0]
+
+    def points(self, start, end):
+        # type: (int, int) -> Dict[int, Any]
+        """Return the points from start to end that are not deleted."""
+        times, values = self.decode()
+        low, high = bisect.bisect_left(times, start), bisect.bisect_right(times, end)
+        found = dict(zip(times[low:high], values[low:high]))
+        for first, last in self.deleted:
+            for time in times[bisect.bisect_left(times, first, low, high) : bisect.bisect_right(times, last, low, high)]:
+                found.pop(time, None)
+        return found
+
+
+class FileBlock(Block):
+    """A block of a TSM file, read when it is first needed."""
+
+    def __init__(self, source, entry, deleted):
+        # type: (Any, Tuple[int, ...], List[Any]) -> None
+        self.first, self.last, self._offset, self._size = entry
+        self.deleted = [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
+        self._source = source
+        self._decoded = None  # type: Any
+
+    def content(self):
+        # type: () -> Any
+        return self._source.block(self._offset, self._size)
+
+    def decode(self):
+        # type: () -> Tuple[List[int], List[Any]]
+        self._decoded = self._decoded or self._parse(encoding.decode)
+        return self._decoded
+
+    def count(self):
+        # type: () -> int
+        return self._parse(encoding.count)
+
+    def first_value(self):
+        # type: () -> Any
+        return self._parse(lambda content: encoding.decode(content, 1)[1][0])
+
+    def _parse(self, parser):
+        # type: (Callable[[bytearray], Any]) -> Any
+        try:
+            return parser(self.content())
+        except MALFORMED as error:
+            raise Damaged(self._source.path, error)
+
+
+class WalBlock(Block):
+    """The points that the WAL holds for a key; at least one."""
+
+    def __init__(self, values):
+        # type: (Dict[int, Any]) -> None
+        times = sorted(values)
+        self.first, self.last = times[0], times[-1]
+        self._decoded = (times, [values[time] for time in times])
+
+    def decode(self):
+        # type: () -> Tuple[List[int], List[Any]]
+        return self._decoded
+
+    content = decode
+
+
+def blocks(column):
+    # type: (Sequence[Any]) -> List[Block]
+    """Return the blocks of a column in the order of their rank."""
+    found = []  # type: List[Block]
+    for source, data, tombstones in column:
+        if source is None:
+            values = wal.replay(data)
+            found += [WalBlock(values)] if values else []
+        else:
+            deleted = [RANGE.unpack_from(tombstones, at) for at in range(0, len(tombstones), RANGE.size)]
+            found += [FileBlock(source, ENTRY.unpack_from(data, at), deleted) for at in range(0, len(data), ENTRY.size)]
+    for rank, block in enumerate(found):
+        block.rank = rank
+    return found
+
+
+def windows(*columns):
+    # type: (*Sequence[Any]) -> Iterator[Tuple[int, int, List[List[Block]]]]
+    """Cut the time that columns cover into ascending windows. Yield start, end, and each column's blocks that reach into the window.
+
+    A window ends where a block ends. Blocks are released once they are passed, so only a few are ever decoded at the same time.
+    """
+    waiting = [(block.first, side, block) for side, column in enumerate(columns) for block in blocks(column)]
+    waiting.sort(key=operator.itemgetter(0), reverse=True)
+    active = []  # type: List[Tuple[int, int, Block]]
+    end = 0
+    while waiting or active:
+        start = end + 1 if active else waiting[-1][0]
+        active = active or [waiting.pop()]
+        end = min(item[2].last for item in active)
+        while waiting and waiting[-1][0] <= end:
+            active.append(waiting.pop())
+            end = min(end, active[-1][2].last)
+        active.sort(key=lambda item: item[2].rank)
+        yield start, end, [[item[2] for item in active if item[1] == side] for side in range(len(columns))]
+        active = [item for item in active if item[2].last > end]
+
+
+def points(overlapping, start, end):
+    # type: (Sequence[Block], int, int) -> Dict[int, Any]
+    """Return the values by timestamp in a window."""
+    found = {}  # type: Dict[int, Any]
+    for block in overlapping:
+        found.update(block.points(start, end))
+    return found
+
+
+def count(overlapping, start, end):
+    # type: (Sequence[Block], int, int) -> int
+    """Return the number of values in a window, without decoding where it is one whole block."""
+    block = overlapping[0]
+    if len(overlapping) == 1 and not block.deleted and start <= block.first and block.last <= end:
+        return block.count()
+    return len(points(overlapping, start, end))
+
+
+def first_point(column):
+    # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
+    """Return the earliest timestamp and its value; None if everything is deleted."""
+    if not any(part[2] for part in column):
+        earliest = sorted(blocks(column), key=lambda block: (block.first, -block.rank))
+        return (earliest[0].first, earliest[0].first_value()) if earliest else None
+    for start, end, sides in windows(column):
+        found = points(sides[0], start, end)
+        if found:
+            return min(found.items())
+    return None
+
+
+def point_at(column, time):
+    # type: (Sequence[Any], int) -> Optional[Tuple[int, Any]]
+    found = points([block for block in blocks(column) if block.first <= time <= block.last], time, time)
+    return found.popitem() if found else None

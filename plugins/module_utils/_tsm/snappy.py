@@ -1,0 +1,65 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Snappy block decompression, in Python because a node has only the standard library."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import struct
+
+try:
+    from typing import Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def varint(data, at):
+    # type: (bytearray, int) -> Tuple[int, int]
+    """Return the unsigned varint at a position, and the position after it."""
+    value = shift = 0
+    while shift < 70:
+        byte = data[at]
+        at += 1
+        value |= (byte & 127) << shift
+        if byte < 128:
+            return value, at
+        shift += 7
+    raise ValueError("a number is too long")
+
+
+def decompress(data):
+    # type: (bytearray) -> bytes
+    """Return the content of a block. The declared size is checked but never allocated; the format expands at most 22 times."""
+    size, at = varint(data, 0)
+    out, end = bytearray(), len(data)
+    while at < end:
+        tag = data[at]
+        kind, length = tag & 3, (tag >> 2) + 1
+        at += 1
+        if kind == 0:
+            if length > 60:
+                width = length - 60
+                length = struct.unpack("<I", bytes(data[at : at + width]).ljust(4, b"\0"))[0] + 1
+                at += width
+            out += data[at : at + length]
+            at += length
+            continue
+        if kind == 1:
+            length, distance = 4 + (tag >> 2 & 7), tag >> 5 << 8 | data[at]
+            at += 1
+        elif kind == 2:
+            distance = data[at] | data[at + 1] << 8
+            at += 2
+        else:
+            distance = struct.unpack("<I", bytes(data[at : at + 4]))[0]
+            at += 4
+        start = len(out) - distance
+        if start < 0 or not distance:
+            raise ValueError("compressed data refers to a position outside itself")
+        out += out[start : start + length] if distance >= length else (out[start:] * (length // distance + 1))[:length]
+    if at != end or len(out) != size:
+        raise ValueError("compressed data does not have its declared size")
+    return bytes(out)
