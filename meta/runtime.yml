@@ -34,6 +34,8 @@ action_groups:
     - influxdb_cluster_truncate
     - influxdb_config
     - influxdb_convert_shards
+    - influxdb_data_check
+    - influxdb_data_verify
     - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
@@ -50,6 +52,7 @@ action_groups:
     - influxdb_shard_info
     - influxdb_shard_space
     - influxdb_shard_space_info
+    - influxdb_snapshot_info
     - influxdb_transfer
     - influxdb_writers_info
     - node_copies

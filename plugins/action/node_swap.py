@@ -35,6 +35,8 @@ STEPS = {
     "place_files": "putting files in place",
     "service": "putting right what the package changed of the service",
     "reload": "reloading the service manager",
+    "snapshot": "preparing the snapshot",
+    "undo_restore": "restoring the snapshot",
     "stop": "stopping the service",
     "copy_ahead": "copying what does not change any more",
     "copy_keep": "copying what the service must not have changed",

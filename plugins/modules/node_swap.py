@@ -20,7 +20,7 @@ description:
   - When that process itself is killed, the next call looks at the node and goes on from what is really there. With O(state=restored) it
     goes back from there.
   - Every refusal comes before any change. Copies for the way back are made before the first change and are never overwritten.
-  - While the service is away, nothing else is done than stopping it, copying O(keep) and starting it.
+  - While the service is away, nothing else is done than stopping it, copying O(keep), completing O(snapshot) and starting it.
   - Works on nodes with Debian packages, and with systemd, upstart or sysv scripts. Needs nothing but Python on the node.
 author:
   - dbfleet contributors (@dbfleet)
@@ -228,6 +228,33 @@ options:
       program:
         description: The influx_tsm that converts them. Not needed on the way back.
         type: path
+  snapshot:
+    description:
+      - For InfluxDB with TSM shards. Takes a snapshot before each start of the service, in C(backup/ID/snapshots) below O(state_dir), for
+        M(dbfleet.upgrade.influxdb_data_verify). It is prepared while the server runs, with hard links where they are possible.
+      - After the start, a background process records what clients write and delete. It ends when C(backup/ID/proved.json) exists, or
+        after 24 hours.
+      - A snapshot that fails stops an upgrade, but not a rollback.
+    type: dict
+    suboptions:
+      meta_dir:
+        description: The server's metadata directory.
+        type: path
+        required: true
+      data_dir:
+        description: Its data directory.
+        type: path
+        required: true
+      wal_dir:
+        description: Its WAL directory.
+        type: path
+        required: true
+      restore:
+        description:
+          - With O(state=restored), also restore the snapshot from before the upgrade. The current content of the three directories is
+            moved beside them, to C(DIRECTORY.dbfleet-newer-N).
+        type: bool
+        default: false
   ready:
     description: How to know that the new release serves.
     type: dict
@@ -445,6 +472,7 @@ disconnected:
   sample: 0.0
 """
 
+import os
 import uuid
 
 from ansible.module_utils.basic import AnsibleModule
@@ -452,6 +480,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call, detach
 
@@ -493,6 +522,12 @@ SHARDS = {
     "wal_dir": {"type": "path", "required": True},
     "program": {"type": "path"},
 }
+SNAPSHOT = {
+    "meta_dir": {"type": "path", "required": True},
+    "data_dir": {"type": "path", "required": True},
+    "wal_dir": {"type": "path", "required": True},
+    "restore": {"type": "bool", "default": False},
+}
 READY = {
     "url": {"type": "str", "required": True},
     "version": {"type": "str", "default": ""},
@@ -517,6 +552,7 @@ ARGUMENTS = {
     "left_by_new": {"type": "list", "elements": "dict", "options": LEFT, "default": []},
     "metastore": {"type": "dict", "options": METASTORE},
     "shards": {"type": "dict", "options": SHARDS},
+    "snapshot": {"type": "dict", "options": SNAPSHOT},
     "ready": {"type": "dict", "options": READY, "required": True},
     "rollback_ready": {"type": "dict", "options": READY},
     "rollback": {"type": "str", "choices": ["auto", "manual"], "default": "auto"},
@@ -537,7 +573,8 @@ def swap(parameters, check_mode):
     store = Store(parameters["state_dir"], parameters["id"])
     node = node_from(parameters, store.log)
     data = data_changes(parameters, store.kept, node.run_command, node.now)
-    call = Call(request_from(parameters), node, store, detach, data)
+    restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.kept), (node.probe.host, node.probe.port))
+    call = Call(request_from(parameters), node, store, detach, restore + data, snapshots)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
     if result["outcome"] == "failed":
         raise FleetError(result["error"], **result)

@@ -8,6 +8,7 @@ from __future__ import annotations
 from contextlib import ExitStack
 
 import pytest
+from change import Change
 
 from dbfleet_lab import production
 from dbfleet_lab.influxd import Influxd, default_binary
@@ -45,3 +46,11 @@ def server(start_server, index):
 def model(server):
     """The model of the tiny production data, which this fixture loads into `server`."""
     return production.load(server.client(), "tiny", flush=server.flush)
+
+
+@pytest.fixture
+def change(server, tmp_path):
+    """A restart of `server` with snapshots."""
+    started = Change(server, tmp_path / "backup")
+    yield started
+    started.conclude()

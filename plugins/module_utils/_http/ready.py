@@ -92,7 +92,7 @@ class Probe(object):
         self._certificate = certificate
         self._ca_path = ca_path
         self._tls = parts.scheme == "https"
-        self._host = parts.hostname
+        self.host = parts.hostname
         self._target = (parts.path or "/") + ("?" + parts.query if parts.query else "")
         self._addresses = []  # type: List[Tuple[Any, ...]]
 
@@ -106,14 +106,20 @@ class Probe(object):
         # type: (float) -> Answer
         """One GET; whatever goes wrong is an answer too."""
         try:
-            connection = HTTPConnection(self._host, self.port, timeout=limit)
-            connection.sock = self._connect(limit)
+            connection = self.connection(limit)
             try:
                 return self._get(connection)
             finally:
                 connection.close()
         except (EnvironmentError, HTTPException, ValueError) as error:
             return Answer(0, "", "{0}".format(error) or type(error).__name__)
+
+    def connection(self, limit):
+        # type: (float) -> HTTPConnection
+        """Open a connection to the server, with its certificate verified. limit: seconds to wait for each step."""
+        connection = HTTPConnection(self.host, self.port, timeout=limit)
+        connection.sock = self._connect(limit)
+        return connection
 
     def _get(self, connection):
         # type: (HTTPConnection) -> Answer
@@ -129,7 +135,7 @@ class Probe(object):
         # type: (float) -> Any
         """Connect to the first address that accepts; names are resolved once, at the first question."""
         if not self._addresses:
-            self._addresses = socket.getaddrinfo(self._host, self.port, 0, socket.SOCK_STREAM)
+            self._addresses = socket.getaddrinfo(self.host, self.port, 0, socket.SOCK_STREAM)
         problem = None  # type: Optional[EnvironmentError]
         for family, kind, protocol, _name, address in self._addresses:
             connected = socket.socket(family, kind, protocol)
@@ -140,15 +146,15 @@ class Probe(object):
             except EnvironmentError as error:
                 connected.close()
                 problem = error
-        raise problem or socket.error("{0} has no address".format(self._host))
+        raise problem or socket.error("{0} has no address".format(self.host))
 
     def _secured(self, connected):
         # type: (Any) -> Any
         if not self._certificate:
-            return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self._host)
+            return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self.host)
         # Compared byte by byte, and with nothing else.
         context = tls_context(False)
-        secured = context.wrap_socket(connected, server_hostname=self._host) if context else ssl.wrap_socket(connected)
+        secured = context.wrap_socket(connected, server_hostname=self.host) if context else ssl.wrap_socket(connected)
         if secured.getpeercert(True) != own_certificate(self._certificate):
             secured.close()
             raise ssl.SSLError("the server's certificate is not the one in {0}".format(self._certificate))

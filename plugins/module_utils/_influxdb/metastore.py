@@ -79,9 +79,14 @@ def metastore_in(content):
 
 def same_passwords(first, second):
     # type: (bytes, bytes) -> bool
-    """Do two bare metastores hold the same users with the same password hashes? The hashes leave this file in no other way."""
-    hashes = [{user["name"]: user["hash"] for user in _decoded(message)["users"]} for message in (first, second)]
-    return hashes[0] == hashes[1]
+    """Do two bare metastores hold the same users with the same password hashes?"""
+    return password_hashes(first) == password_hashes(second)
+
+
+def password_hashes(message):
+    # type: (bytes) -> Dict[str, str]
+    """Return the hash of each user in a bare metastore. Hashes must never reach a result or a message."""
+    return {user["name"]: user["hash"] for user in _decoded(message)["users"]}
 
 
 def shards_of(metastore, deleted=False):
@@ -179,7 +184,7 @@ def _database(database):
 
 def _policy(policy):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {
+    shaped = {
         "name": policy["name"],
         "duration_ns": policy["duration_ns"],
         "shard_group_duration_ns": policy["shard_group_duration_ns"],
@@ -190,6 +195,8 @@ def _policy(policy):
             for subscription in _unique(policy["subscriptions"], "subscriptions")
         ],
     }
+    shaped.update((name, policy[name]) for name in ("future_write_limit_ns", "past_write_limit_ns") if policy[name])
+    return shaped
 
 
 def _group(group):
@@ -347,6 +354,8 @@ POLICY = _message(
     (4, "replica_n", NUMBER, ONE),
     (5, "groups", GROUP, MANY),
     (6, "subscriptions", SUBSCRIPTION, MANY),
+    (7, "future_write_limit_ns", SIGNED, MAYBE),
+    (8, "past_write_limit_ns", SIGNED, MAYBE),
 )
 QUERY = _message("ContinuousQueryInfo", (1, "name", TEXT, ONE), (2, "query", TEXT, ONE))
 DATABASE = _message(

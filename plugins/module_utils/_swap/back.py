@@ -58,6 +58,9 @@ class Back(object):
         # type: () -> None
         self._refuse_impossible()
         self.journal.attempt(self.copies.seal_kept)
+        self.site.snapshots.begin_rollback(self.journal.note)
+        if self.serves_now:
+            self.site.prepare_snapshot()
         for name in SERVING_ORDER if self.serves_now and not self.request.stop_first else STOPPED_ORDER:
             if name == "data":
                 for change in self.site.data:
@@ -86,6 +89,7 @@ class Back(object):
         # type: () -> Optional[bool]
         if self.untouched:
             return False
+        self.site.prepare_snapshot()
         self.journal.went_down()
         self.site.stop()
         return True
@@ -143,7 +147,7 @@ class Back(object):
     def left(self):
         # type: () -> Optional[bool]
         """The new release may have run for a moment only, and added to the data all the same."""
-        if self.untouched or not self.copies.started():
+        if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.site.data):
             return False
         moved = self.site.set_aside()
         if moved:

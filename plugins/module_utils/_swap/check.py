@@ -188,6 +188,8 @@ def _restore_fits(site, look, staged):
             "the copies that a swap with the id {0} makes before it changes anything".format(site.request.id),
         )
     _copies_fit(site)
+    for change in site.data:
+        change.refuse_undo()
     for package in site.missing() if staged else []:
         verify_package(site, package)
     if look.installed == Installed(site.old_version(), True):

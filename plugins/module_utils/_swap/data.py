@@ -27,6 +27,10 @@ class DataChange(object):
         # type: () -> None
         """Raise FleetError for what is bound to fail. Nothing is changed yet."""
 
+    def refuse_undo(self):
+        # type: () -> None
+        """Raise FleetError if undo is bound to fail. Nothing is changed yet."""
+
     def refuse_stale(self):
         # type: () -> None
         """Raise FleetError if the data has changed since this was prepared. Asked before the installation, and once more after the stop."""
@@ -46,6 +50,11 @@ class DataChange(object):
         """Is the data in a form that the old release does not know, so that the copy of the kept paths has to be put back?"""
         return False
 
+    def replaced_data(self):
+        # type: () -> bool
+        """Whether undo has replaced all data with that of the old version, so that the new version's files are gone."""
+        return False
+
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
         """Make the change; whether there was anything to do."""
@@ -55,3 +64,26 @@ class DataChange(object):
         # type: (Callable[[str], None]) -> bool
         """Undo it, before the copy of the kept paths is put back; whether there was anything to do."""
         raise NotImplementedError
+
+
+class Snapshots(object):
+    """A product's snapshots of its data, one before each start of the service. This base class takes none."""
+
+    def prepare(self):
+        # type: () -> None
+        """Do as much as possible while the service still runs. May be called several times."""
+
+    def take(self):
+        # type: () -> None
+        """Complete the snapshot. The service is stopped and about to start."""
+
+    def begin_rollback(self, note):
+        # type: (Callable[[str], None]) -> None
+        """From now on, report failures with note instead of raising them."""
+
+    def seal(self):
+        # type: () -> None
+        """Flush the snapshots to disk, and discard an unfinished one."""
+
+
+NO_SNAPSHOTS = Snapshots()

@@ -21,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.back import Back, standing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Starting
 
@@ -34,10 +35,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SERVING_ORDER = ("fresh", "keep_files", "install", "place_files", "service", "reload", "stop", "copy_keep") + (
+SERVING_ORDER = ("fresh", "keep_files", "snapshot", "install", "place_files", "service", "reload", "stop", "copy_keep") + (
     ("data", "start", "ready", "stay")
 )
-STOPPED_ORDER = ("fresh", "keep_files", "copy_ahead", "stop", "copy_keep") + (
+STOPPED_ORDER = ("fresh", "keep_files", "snapshot", "copy_ahead", "stop", "copy_keep") + (
     ("install", "place_files", "service", "reload", "data", "start", "ready", "stay")
 )
 
@@ -64,7 +65,7 @@ class Forward(object):
             if name == "data":
                 for change in self.site.data:
                     self.journal.step(change.step, functools.partial(self.data, change))
-            elif name != "fresh" or self.site.data:
+            elif {"fresh": self.site.data, "snapshot": self.site.snapshots is not NO_SNAPSHOTS}.get(name, True):
                 self.journal.step(name, getattr(self, name))
 
     def fresh(self):
@@ -110,6 +111,11 @@ class Forward(object):
             return at_start
         lived_on = self.copies.has_kept() or self.copies.served() or not self.copies.files_as_before()
         return at_start and lived_on and old != self.request.package.version
+
+    def snapshot(self):
+        # type: () -> Optional[bool]
+        """Comes before the installation, because some package scripts stop the service."""
+        return self.restart_due and self.site.prepare_snapshot()
 
     def install(self):
         # type: () -> Optional[bool]
@@ -174,6 +180,7 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.restart_due:
             return False
+        self.site.prepare_snapshot()
         self.journal.went_down()
         self.site.stop()
         return True
@@ -291,6 +298,7 @@ class Swap(object):
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
+        self.journal.attempt(self.site.snapshots.seal)
         self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.site.copies.served()
         self.journal.record["kept"] = {"dir": self.site.copies.folder, "files": self.site.copies.listing()}
         self.journal.finish(outcome, error + "." if error and not error.endswith(".") else error)

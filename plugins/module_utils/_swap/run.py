@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Swap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Site
@@ -25,7 +26,7 @@ try:
     from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -38,13 +39,13 @@ LOCK_ATTEMPTS = 3
 class Call(object):
     """spawn(action, log) runs action in a process that outlives this one and inherits its lock."""
 
-    def __init__(self, request, node, store, spawn, data=()):
-        # type: (Request, Node, Store, Callable[[Callable[[], None], str], None], Sequence[DataChange]) -> None
+    def __init__(self, request, node, store, spawn, data=(), snapshots=NO_SNAPSHOTS):
+        # type: (Request, Node, Store, Callable[[Callable[[], None], str], None], Sequence[DataChange], Snapshots) -> None
         self.request = request
         self.node = node
         self.store = store
         self.spawn = spawn
-        self.site = Site(request, node, Copies(store.kept), data)
+        self.site = Site(request, node, Copies(store.kept), data, snapshots)
 
     def predict(self):
         # type: () -> Dict[str, Any]

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.footing import Footing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, wanted_properties
 
@@ -28,7 +29,7 @@ try:
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -50,13 +51,14 @@ STAY = 1.0
 class Site(object):
     """What both directions need of the node and of the copies. data: what the product has to do to its data, in that order."""
 
-    def __init__(self, request, node, copies, data):
-        # type: (Request, Node, Copies, Sequence[DataChange]) -> None
+    def __init__(self, request, node, copies, data, snapshots=NO_SNAPSHOTS):
+        # type: (Request, Node, Copies, Sequence[DataChange], Snapshots) -> None
         self.request = request
         self.node = node
         self.copies = copies
         self.footing = Footing(request, node, copies)
         self.data = data
+        self.snapshots = snapshots
 
     def package_name(self):
         # type: () -> str
@@ -171,6 +173,14 @@ class Site(object):
         found = [(os.path.join(_literal(local(one["folder"])), one["pattern"]), local(one["folder"])) for one in self.request.left_by_new]
         return [move_aside(path, folder) for pattern, folder in found for path in sorted(glob.glob(pattern))]
 
+    def prepare_snapshot(self):
+        # type: () -> bool
+        """Once the service is down, as after some package scripts, preparing would only add to the downtime."""
+        if self.snapshots is NO_SNAPSHOTS or not self.node.service.state().running:
+            return False
+        self.snapshots.prepare()
+        return True
+
     def stop(self):
         # type: () -> None
         """Stop the service, and do not believe it: what goes on to serve would meet the new release's files."""
@@ -191,6 +201,7 @@ class Site(object):
         """Where SELinux is on, what came from the state folder needs the label of its new place, or the service may not read it."""
         if any(map(os.path.exists, SELINUX)):
             self.node.run_command(["restorecon", "-R"] + [spec.dest for spec in self.request.files] + self.request.keep)
+        self.snapshots.take()
         return Starting(self.node, self.node.service.start())
 
 

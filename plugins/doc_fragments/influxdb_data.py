@@ -1,0 +1,66 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The options that influxdb_data_check and influxdb_data_verify share."""
+
+from __future__ import annotations
+
+
+class ModuleDocFragment:
+    DOCUMENTATION = r"""
+attributes:
+  check_mode:
+    description: The module changes nothing.
+    support: full
+  diff_mode:
+    description: Not supported.
+    support: none
+options:
+  backup_dir:
+    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
+    type: path
+    required: true
+  level:
+    description:
+      - V(points) reads every value.
+      - V(series) reads the indexes of the TSM files and queries each series and field, but skips the other values.
+      - V(metadata) queries no data.
+    type: str
+    choices: [metadata, series, points]
+    default: points
+  cluster:
+    description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
+    type: bool
+    default: false
+  url:
+    description: The server's HTTP API as seen from the node itself. Proxies are not used.
+    type: str
+    default: http://127.0.0.1:8086
+  certificate:
+    description:
+      - For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+      - Without it, the certificate is verified against the node's certificate authorities.
+    type: path
+  username:
+    description: An administrator, if authentication is enabled.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
+  timeout:
+    description: Seconds to wait for a response. A query that takes longer is split.
+    type: int
+    default: 30
+  interval:
+    description: Seconds between progress lines, which appear only between shards. V(0) reports progress only at the end.
+    type: float
+    default: 20
+  reconnect_timeout:
+    description: Seconds for which the controller retries after it has lost the connection to the node.
+    type: int
+    default: 300
+  resume:
+    description: The state of an unfinished call. The action plugin sets it.
+    type: str
+"""

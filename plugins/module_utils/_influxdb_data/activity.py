@@ -1,0 +1,121 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads what clients did to a shard since a snapshot: from the recorder's copies, and from the files that the server has now."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import bisect
+import itertools
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter
+
+try:
+    from typing import Any, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Period(object):
+    """The time from one snapshot to the next, or until now."""
+
+    def __init__(self, snapshot):
+        # type: (Any) -> None
+        self.snapshot = snapshot
+        self._opened = read_json(os.path.join(snapshot.activity, "opened.json"))
+        self.start = self._opened.get("time", snapshot.manifest["taken"])
+
+    def is_recorded(self):
+        # type: () -> bool
+        lock = Lock(os.path.join(self.snapshot.activity, "lock"))
+        return (os.path.exists(lock.path) and not lock.is_free()) or os.path.exists(os.path.join(self.snapshot.activity, "complete"))
+
+    def directory(self, shard):
+        # type: (str) -> str
+        return os.path.join(self.snapshot.activity, os.path.basename(shard))
+
+    def wal_offset(self, shard, name):
+        # type: (str, str) -> int
+        """Return the bytes of a segment that no client of this period wrote."""
+        if self._opened:
+            return self._opened["wal"].get(plain(shard), {}).get(name, 0)
+        return self.snapshot.files(shard).get(name, {}).get("size", 0)
+
+
+class Changes(object):
+    """What clients did to one key. written: (timestamp, value) of every write."""
+
+    def __init__(self, log):
+        # type: (bytes) -> None
+        self.written = set()  # type: Set[Tuple[int, Any]]
+        ranges = []
+        for points, deleted in wal.operations(log):
+            self.written.update(points)
+            ranges += [deleted] if deleted else []
+        self._starts, self._reaches = [], []  # type: List[int], List[int]
+        for first, last in sorted(ranges):
+            self._starts.append(first)
+            self._reaches.append(max([last] + self._reaches[-1:]))
+
+    def deleted(self, time):
+        # type: (int) -> bool
+        position = bisect.bisect_right(self._starts, time)
+        return position > 0 and self._reaches[position - 1] >= time
+
+
+class Activity(object):
+    """The changes to one shard. Nothing is read until a difference needs an explanation."""
+
+    def __init__(self, periods, shard, live):
+        # type: (Sequence[Period], str, Any) -> None
+        self._periods = periods
+        self._shard = shard
+        self._live = live
+        self._log = Sorter()
+        self._cursor = None  # type: Optional[Cursor]
+        self.has_gaps = any(not one.is_recorded() or os.path.exists(os.path.join(one.directory(shard), "gaps")) for one in periods)
+
+    def close(self):
+        # type: () -> None
+        self._log.close()
+
+    def of(self, key):
+        # type: (bytes) -> Changes
+        """Keys must be requested in ascending order."""
+        if self._cursor is None:
+            self._load()
+            self._cursor = Cursor(self._log.items())
+        return Changes(self._cursor.get(key, b""))
+
+    def _load(self):
+        # type: () -> None
+        """The live files come first: what disappears from there is with the recorder by then."""
+        latest = self._periods[-1]
+        self._add(latest, self._live.data_dir, self._live.wal_dir)
+        for period, following in zip(self._periods, self._periods[1:]):
+            if not period.is_recorded():
+                self._add(period, *[os.path.join(following.snapshot.dirs[part], self._shard) for part in ("data", "wal")])
+        for period in self._periods:
+            self._add(period, period.directory(self._shard), period.directory(self._shard))
+
+    def _add(self, period, data_dir, wal_dir):
+        # type: (Period, str, str) -> None
+        for name in names(wal_dir, wal.SUFFIX):
+            with unless_removed():
+                wal.read(os.path.join(wal_dir, name), self._log.add, period.wal_offset(self._shard, name))
+        for name in names(data_dir, tombstones.SUFFIX):
+            path, older = os.path.join(data_dir, name), 0
+            with unless_removed():
+                older = sum(1 for _record in tombstones.read(os.path.join(period.snapshot.dirs["data"], self._shard, name)))
+            with unless_removed():
+                if os.path.getmtime(path) >= period.start:
+                    for key, deleted in itertools.islice(tombstones.read(path), older, None):
+                        self._log.add(key, wal.DELETION + deleted)

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The check before a change: are the files intact, and does the running version serve them?"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, placement, serving
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Check(job.Job):
+    """What influxdb_data_check does. Its baseline tells the verification what was already wrong before the change."""
+
+    def begin(self):
+        # type: () -> List[str]
+        listed = self.listed_shards()
+        paths = [path for path in map(plain, shards.find(self.dirs["data"]).values()) if path in listed]
+        self.state.update(unserved=[], damage=self.metadata_disagreements())
+        self.state["baseline"] = {
+            "level": self.params["level"],
+            "expiry": {path: listed[path] for path in paths},
+            "removed": job.persistent(lambda: integrity.removed_while_open(self.dirs)),
+            "files": {},
+            "damaged": [],
+            "unserved": {},
+        }
+        self.state["damage"] += self.state["baseline"]["removed"]
+        for database in sorted({path.split(os.sep)[0] for path in paths}):
+            self.state["damage"] += self._damage(integrity.check_series_file, os.path.join(self.dirs["data"], local(database)))
+        return paths
+
+    def _damage(self, check, path):
+        # type: (Callable[[str], None], str) -> List[str]
+        def look():
+            # type: () -> List[str]
+            try:
+                check(path)
+            except Damaged as error:
+                return [error.sentence]
+            return []
+
+        return job.persistent(look, self.pause)
+
+    def shard(self, path):
+        # type: (str) -> None
+        damage = self._damage(self._check_shard, path)
+        self.state["damage"] += damage
+        self.state["baseline"]["damaged"] += [path] if damage else []
+
+    def _check_shard(self, path):
+        # type: (str) -> None
+        with shards.Shard(self.dirs, local(path)) as live:
+            self.state["baseline"]["files"][path] = {source.name: integrity.examine(source, self.whole) for source in live.files}
+            integrity.check_index(live.data_dir)
+            if live.incomplete:
+                raise live.incomplete[0]
+            for name in shards.names(live.data_dir, ".tsm.bad"):
+                self.state["unserved"].append("The server set {0} aside as corrupt".format(plain(os.path.join(live.data_dir, name))))
+            unserved = self.unserved(path, live) if self.params["level"] != "metadata" else {}
+        if unserved:
+            self.state["baseline"]["unserved"][path] = {name: len(failures) for name, failures in unserved.items()}
+            self.state["unserved"].append("Shard {0}, {1}".format(path, serving.describe(unserved[min(unserved)][0])))
+
+    def policy(self, path):
+        # type: (str) -> None
+        wrong = self.wrong_tags(path) if self.params["level"] != "metadata" else {}
+        if wrong:
+            self.state["baseline"]["unserved"][path] = dict.fromkeys(wrong, 1)
+            self.state["unserved"].append("In {0}, {1}".format(path, wrong[min(wrong)]))
+
+    def end(self):
+        # type: () -> Dict[str, Any]
+        result = {name: self.state[name] for name in ("damage", "unserved", "skipped", "baseline")}
+        return dict(result, snapshot=placement.plan(self.dirs, self.backup_dir))

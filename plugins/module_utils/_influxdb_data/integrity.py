@@ -1,0 +1,108 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds damage that a running server does not notice, because it read the file when it started."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import io
+import json
+import os
+import re
+import stat
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import open_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged, parsing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SERIES_SEGMENT = re.compile(r"^[0-9a-f]{4}$")
+
+
+def is_internal(shard):
+    # type: (str) -> bool
+    """Whether a shard holds the server's own statistics, which are not verified."""
+    return shard.startswith(INTERNAL + os.sep)
+
+
+def examine(source, whole):
+    # type: (tsm_file.TsmFile, bool) -> Dict[str, Any]
+    """Check a TSM file and return its manifest entry. Unless whole, the blocks are not read. Raises Damaged."""
+    if not source.status.st_mode & stat.S_IRUSR:
+        raise Damaged(source.path, "its owner may not read it")
+    digest, values = source.digest(whole), source.check() if whole else None
+    return {"size": source.status.st_size, "mtime": source.status.st_mtime, "digest": digest, "values": values}
+
+
+def examine_path(path, whole):
+    # type: (str, bool) -> Dict[str, Any]
+    with contextlib.closing(tsm_file.TsmFile(path)) as source:
+        return examine(source, whole)
+
+
+def check_index(shard_dir):
+    # type: (str) -> None
+    """Check that each tsi1 partition has the index files that its manifest lists. Raises Damaged."""
+    index = os.path.join(shard_dir, "index")
+    for partition in [os.path.join(index, name) for name in listed(index) if name.isdigit()]:
+        manifest, names = os.path.join(partition, "MANIFEST"), []
+        with unless_removed(), io.open(manifest, encoding="utf-8") as stream, parsing(manifest):
+            content = json.load(stream)
+            if not isinstance(content, dict):
+                raise ValueError("it is not a manifest")
+            names = [str(name) for name in content.get("files") or []]
+        for name in names:
+            if not os.path.exists(os.path.join(partition, name)):
+                raise Damaged(partition, "its file {0} is missing".format(name))
+            if name.endswith(".tsi"):
+                _check_marks(os.path.join(partition, name), b"TSI1", b"\0\1")
+
+
+def check_series_file(database_dir):
+    # type: (str) -> None
+    """Check the headers of a database's series file. Raises Damaged."""
+    series = os.path.join(database_dir, "_series")
+    for partition in [os.path.join(series, name) for name in listed(series) if name.isdigit()]:
+        for name in listed(partition):
+            if name == "index" or SERIES_SEGMENT.match(name):
+                _check_marks(os.path.join(partition, name), b"SIDX" if name == "index" else b"SSEG", b"")
+
+
+def _check_marks(path, header, trailer):
+    # type: (str, bytes, bytes) -> None
+    with unless_removed(), io.open(path, "rb") as stream:
+        if stream.read(len(header)) != header:
+            raise Damaged(path, "its header is wrong")
+        stream.seek(-len(trailer), os.SEEK_END)
+        if stream.read(len(trailer)) != trailer:
+            raise Damaged(path, "it is truncated")
+
+
+def removed_while_open(dirs):
+    # type: (Dict[str, str]) -> List[str]
+    """Return the data files that a server still has open although they are gone from disk. It closes a file before it removes it."""
+    roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
+    found = []  # type: List[str]
+    for process in procfs.find("influxd"):
+        try:
+            paths = open_files(process["pid"])
+        except EnvironmentError:  # the process ended, or it belongs to someone else
+            continue
+        found += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]
+    return [
+        "{0} was deleted while the server has it open, and a restart loses it".format(plain(path))
+        for path in sorted(found)
+        if not os.path.exists(path) and os.path.isdir(os.path.dirname(path))
+    ]

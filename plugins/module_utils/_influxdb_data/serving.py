@@ -1,0 +1,192 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Verifies that the server returns what the files of a shard hold, by querying its probes within the server's limits."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import itertools
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe, Probes  # noqa: F401 (Probe is read by type comments)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+
+try:
+    from typing import Any, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Failure = collections.namedtuple("Failure", ["series", "measurement", "field", "time", "value", "problem"])
+"""A stored value that the server does not return. problem: what it does instead."""
+
+PROBES_PER_REQUEST = 1000
+SERIES_PER_STATEMENT = 100
+FAILURES_PER_MEASUREMENT = 100
+"""After so many, the rest of a measurement is not queried: it is clearly not served."""
+
+
+def describe(failure):
+    # type: (Failure) -> str
+    return 'series "{0}", field "{1}" at {2}: {3}'.format(
+        keys.printable(failure.series), to_native(failure.field), format_time(failure.time), failure.problem
+    )
+
+
+class ShardQueries(object):
+    """Queries one shard. After run(): failures; limited, the errors of queries that no split brought within the limits; unqueryable."""
+
+    def __init__(self, api, database, policy):
+        # type: (Any, str, str) -> None
+        self.failures = []  # type: List[Failure]
+        self.limited = set()  # type: Set[str]
+        self.unqueryable = 0
+        self._api = api
+        self._database = database
+        self._policy = policy
+        self._size = PROBES_PER_REQUEST if api.version >= [1, 0] else SERIES_PER_STATEMENT
+        self._failed = collections.Counter()  # type: Dict[str, int]
+        self._tag, self._field = (u"::tag", u"::field") if api.version >= [1, 0] else (u"", u"")
+
+    def run(self, shard):
+        # type: (Any) -> ShardQueries
+        probes = Probes(shard)
+        wanted = (probe for probe in probes if self._is_wanted(probe.measurement))
+        for batch in iter(lambda: list(itertools.islice(wanted, self._size)), []):
+            self._query(batch)
+        self.unqueryable = probes.unqueryable
+        return self
+
+    def _is_wanted(self, measurement):
+        # type: (str) -> bool
+        """Versions before 0.13 do not find a measurement with a space or comma in its name after a restart."""
+        is_hidden = tuple(self._api.version) < NAMES_KEPT_SINCE and (u" " in measurement or u"," in measurement)
+        return not is_hidden and not self.limited and self._failed[measurement] < FAILURES_PER_MEASUREMENT
+
+    def _query(self, batch):
+        # type: (List[Probe]) -> None
+        """A shared statement may return an earlier point, written just now or from an overlapping shard. Such a probe is repeated alone."""
+        try:
+            rows = self._rows(self._statements(batch))
+        except QueryFailed as failure:
+            if len(batch) > 1:
+                half = len(batch) // 2
+                self._size = max(1, min(self._size, half)) if failure.is_limit else self._size
+                for part in (batch[:half], batch[half:]):
+                    self._query([probe for probe in part if self._is_wanted(probe.measurement)])
+                return
+            rows = {}
+        for probe in batch:
+            if _mismatches(probe, rows) and self._is_wanted(probe.measurement):
+                self._query_alone(probe)
+
+    def _query_alone(self, probe):
+        # type: (Probe) -> None
+        try:
+            found = _mismatches(probe, self._rows_of(probe))
+        except QueryFailed as failure:
+            if failure.is_limit:
+                self.limited.add(failure.error)
+                return
+            found = [(field, "the query fails with " + failure.error) for field in sorted(probe.values)]
+        self._failed[probe.measurement] += len(found)
+        self.failures += [Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why) for field, why in found]
+
+    def _rows_of(self, probe):
+        # type: (Probe) -> Dict[Any, Dict[str, Any]]
+        """A series' tags also select every series that has further tags. If those are too many, they are excluded by name."""
+        tags = {name: [value] for name, value in probe.tags}
+        try:
+            return self._rows([self._select(sorted(probe.values), [probe.measurement], self._where(tags), [probe.time])])
+        except QueryFailed as failure:
+            if not failure.is_limit:
+                raise
+        for row in self._api.query(u"SHOW TAG KEYS FROM " + self._source(probe.measurement), self._database):
+            tags.setdefault(row["tagKey"], [u""])
+        return self._rows([self._select([field], [probe.measurement], self._where(tags), [probe.time]) for field in probe.values])
+
+    def _statements(self, batch):
+        # type: (List[Probe]) -> List[str]
+        """Series with the same fields and tag keys share a statement, and so do measurements with the same series."""
+        groups = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        for probe in batch:
+            shape = tuple(sorted(probe.values)), None if probe.is_first else probe.time
+            groups[shape, probe.measurement, tuple(name for name, _value in probe.tags)].append(probe)
+        for (shape, _measurement, names), members in groups.items():
+            for start in range(0, len(members), SERIES_PER_STATEMENT):
+                chunk = members[start : start + SERIES_PER_STATEMENT]
+                tags = {name: sorted({probe.tags[index][1] for probe in chunk}) for index, name in enumerate(names)}
+                shared[shape, self._where(tags)] += chunk
+        return [
+            self._select(shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members])
+            for (shape, where), members in shared.items()
+        ]
+
+    def _where(self, tags):
+        # type: (Dict[str, List[str]]) -> str
+        return u"".join(u" AND " + _any_of(quote(name) + self._tag, tags[name]) for name in sorted(tags))
+
+    def _source(self, measurement):
+        # type: (str) -> str
+        return u".".join(quote(name) for name in (self._database, self._policy, measurement))
+
+    def _select(self, fields, measurements, where, times):
+        # type: (Sequence[str], List[str], str, List[int]) -> str
+        """Microseconds are the only exact time literal that all versions before 1.0 accept."""
+        first, last = min(times), max(times)
+        if self._api.version >= [1, 0]:
+            period = u"time >= {0} AND time <= {1}".format(first, last)
+        else:
+            period = u"time >= {0}u AND time < {1}u".format(first // 1000, last // 1000 + 1)
+        return u"SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *{4}".format(
+            u",".join(quote(field) + self._field for field in fields),
+            u",".join(self._source(name) for name in measurements),
+            period,
+            where,
+            u"" if first == last else u" LIMIT 1",
+        )
+
+    def _rows(self, statements):
+        # type: (List[str]) -> Dict[Any, Dict[str, Any]]
+        """Return the values by (measurement, tags, time)."""
+        rows = collections.defaultdict(dict)  # type: Dict[Any, Dict[str, Any]]
+        for _statement, series in self._api.series(u";".join(statements), self._database) if statements else ():
+            tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
+            for values in series.get("values") or []:
+                rows[series.get("name"), tags, values[0]].update(zip(series["columns"], values))
+        return rows
+
+
+def _any_of(tag, values):
+    # type: (str, List[str]) -> str
+    """A balanced tree of ORs: the server stacks an iterator for each level."""
+    if len(values) == 1:
+        return u"{0}={1}".format(tag, literal(values[0]))
+    return u"({0} OR {1})".format(_any_of(tag, values[: len(values) // 2]), _any_of(tag, values[len(values) // 2 :]))
+
+
+def _mismatches(probe, rows):
+    # type: (Probe, Dict[Any, Dict[str, Any]]) -> List[Tuple[str, str]]
+    row = rows.get((probe.measurement, probe.tags, probe.time), {})
+    return sorted(
+        (field, "the server returns nothing" if row.get(field) is None else "the server returns another value")
+        for field, value in probe.values.items()
+        if not _is_served_as(value, row.get(field))
+    )
+
+
+def _is_served_as(stored, served):
+    # type: (Any, Any) -> bool
+    """JSON replaces invalid UTF-8, and writes a large float as an integer with its shortest digits."""
+    if isinstance(served, type(u"")):
+        return isinstance(stored, bytes) and stored.decode("utf-8", "replace").replace(u"\ufffd", u"") == served.replace(u"\ufffd", u"")
+    return served is not None and stored == (float(served) if isinstance(stored, float) else served)

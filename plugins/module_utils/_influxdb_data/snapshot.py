@@ -1,0 +1,186 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Snapshots of a server's directories. A change takes one before each start of the service, in BACKUP/snapshots/N.
+
+    meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
+    manifest.json        written last; lists each shard's files, with the checksums of the TSM files
+    activity/            what clients did after the start (see recorder.py)
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import tempfile
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+
+try:
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+FORMAT = 1
+PARTS = ("wal", "data", "meta")
+"""In this order a snapshot of a running server holds every write that was acknowledged before it began."""
+
+CHECKED = "checked.json"
+"""In the backup directory: the baseline that influxdb_data_check returned before the change."""
+VERDICTS = ("proved.json", "accepted.json")
+UPGRADE_VERDICT = "upgrade-verdict.json"
+"""What the upgrade's verdict is renamed to when a rollback begins."""
+
+UPGRADE, ROLLBACK, RESTORE = "upgrade", "rollback", "restore"
+"""What the start after a snapshot belongs to."""
+
+
+def directories(params):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the options meta_dir, data_dir and wal_dir by part."""
+    return {part: local(params[part + "_dir"]).rstrip(os.sep) for part in PARTS}
+
+
+class Snapshot(object):
+    """One snapshot. Its manifest is empty until it is finished."""
+
+    def __init__(self, backup_dir, number):
+        # type: (str, int) -> None
+        self.backup_dir = backup_dir
+        self.number = number
+        self.path = os.path.join(backup_dir, "snapshots", str(number))
+        self.dirs = {part: os.path.join(self.path, part) for part in PARTS}
+        self.activity = os.path.join(self.path, "activity")
+        self.manifest_path = os.path.join(self.path, "manifest.json")
+        self.manifest = read_json(self.manifest_path)
+        if self.manifest.get("format", FORMAT) != FORMAT:
+            raise FleetError("The snapshot {0} has an unknown format".format(plain(self.path)), remedy="update the collection")
+
+    def taken(self):
+        # type: () -> str
+        return format_time(int(self.manifest["taken"]) * BILLION)
+
+    def files(self, shard):
+        # type: (str) -> Dict[str, Dict[str, Any]]
+        """Return the TSM, tombstone and WAL files of a shard by name."""
+        return self.manifest["shards"].get(plain(shard), {})
+
+
+def file_path(dirs, shard, name):
+    # type: (Dict[str, str], str, str) -> str
+    return os.path.join(dirs["wal" if name.endswith(wal.SUFFIX) else "data"], shard, name)
+
+
+def finished(backup_dir):
+    # type: (str) -> List[Snapshot]
+    """Return the snapshots of a change, oldest first."""
+    numbers = sorted(int(name) for name in listed(os.path.join(backup_dir, "snapshots")) if name.isdigit())
+    return [one for one in (Snapshot(backup_dir, number) for number in numbers) if one.manifest]
+
+
+def unverified(backup_dir):
+    # type: (str) -> List[Snapshot]
+    """Return the snapshots whose content the server must hold: not those of a verified upgrade, nor those before a restore."""
+    found = finished(backup_dir)
+    verified = read_json(os.path.join(backup_dir, UPGRADE_VERDICT)).get("snapshot", 0)
+    first = max([verified + 1] + [one.number for one in found if one.manifest["purpose"] == RESTORE])
+    return [one for one in found if one.number >= first]
+
+
+def before_upgrade(backup_dir):
+    # type: (str) -> Optional[Snapshot]
+    """Return the snapshot of the last stop of the old version."""
+    found = finished(backup_dir)
+    purposes = [ROLLBACK] + [one.manifest["purpose"] for one in found]
+    firsts = [one for one, previous in zip(found, purposes) if one.manifest["purpose"] == UPGRADE != previous]
+    return firsts[-1] if firsts else None
+
+
+def remove(path):
+    # type: (str) -> None
+    """Delete a snapshot, including a data directory that is stored elsewhere."""
+    remove_entry(os.path.join(path, "manifest.json"))
+    data = os.path.realpath(os.path.join(path, "data"))
+    if os.path.dirname(data).endswith(placement.BESIDE) and os.path.isdir(data):
+        remove_entry(data)
+        if not listed(os.path.dirname(data)):
+            os.rmdir(os.path.dirname(data))
+    remove_entry(path)
+
+
+class Builder(object):
+    """Takes the next snapshot of a change: prepare() while the server runs, any number of times, then finish()."""
+
+    def __init__(self, dirs, backup_dir):
+        # type: (Dict[str, str], str) -> None
+        earlier = finished(backup_dir)
+        self.dirs = dirs
+        self.snapshot = Snapshot(backup_dir, earlier[-1].number + 1 if earlier else 1)
+        self._checked = read_json(os.path.join(backup_dir, CHECKED))
+        self._whole = self._checked.get("level", "points") == "points"
+        self._known = (earlier[-1].manifest["shards"] if earlier else self._checked.get("files", {}))  # type: Dict[str, Any]
+        self._mirrors = {
+            part: Mirror(dirs[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None) for part in PARTS
+        }
+        remove(self.snapshot.path)
+        make_folder(self.snapshot.activity)
+        parent = placement.external_parent(dirs["data"], backup_dir)
+        if parent:
+            make_folder(parent)
+            os.symlink(tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent), self.snapshot.dirs["data"])
+
+    def prepare(self):
+        # type: () -> None
+        for part in PARTS:
+            self._mirrors[part].sync(live=True)
+
+    def check_new_files(self):
+        # type: () -> None
+        """Check the TSM files that were written or modified since the last check. Raises Damaged."""
+        for shard, files in self._shards().items():
+            if integrity.is_internal(shard) or shard in self._checked.get("damaged", ()):
+                continue
+            for name in [one for one in files if one.endswith(tsm_file.SUFFIX) and "digest" not in files[one]]:
+                with unless_removed():
+                    facts = integrity.examine_path(file_path(self.dirs, local(shard), name), self._whole)
+                    self._known.setdefault(shard, {})[name] = facts
+
+    def finish(self, purpose, live=False):
+        # type: (str, bool) -> Snapshot
+        """Complete the snapshot. Unless live, the server is stopped, and every millisecond here is downtime."""
+        for part in PARTS:
+            self._mirrors[part].sync(live, keep_lost=purpose == UPGRADE and not live)
+        self.snapshot.manifest = {
+            "format": FORMAT,
+            "purpose": purpose,
+            "taken": time.time(),
+            "mode": "copy" if self._mirrors["data"].copied_immutable else "link",
+            "whole_digests": self._whole,
+            "dirs": {part: plain(self.dirs[part]) for part in PARTS},
+            "shards": self._shards(),
+        }
+        write_json(self.snapshot.manifest_path, self.snapshot.manifest)
+        return self.snapshot
+
+    def _shards(self):
+        # type: () -> Dict[str, Dict[str, Any]]
+        shards = {}  # type: Dict[str, Dict[str, Any]]
+        for part, suffixes in (("data", (tsm_file.SUFFIX, tombstones.SUFFIX)), ("wal", (wal.SUFFIX,))):
+            for path, name, size, mtime in self._mirrors[part].shard_files():
+                if size and name.endswith(suffixes):
+                    shard = plain(path)
+                    known = self._known.get(shard, {}).get(name, {})
+                    is_known = (known.get("size"), known.get("mtime")) == (size, mtime)
+                    shards.setdefault(shard, {})[name] = known if is_known else {"size": size, "mtime": mtime}
+        return shards

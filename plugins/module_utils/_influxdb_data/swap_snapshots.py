@@ -1,0 +1,123 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Takes a snapshot before every start of the service during a swap, and starts the recorder of client activity."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, recorder, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS, Snapshots
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def from_options(parameters, backup_dir, address):
+    # type: (Dict[str, Any], str, Tuple[str, int]) -> Tuple[List[Any], Snapshots]
+    """Return the data changes and the snapshots that the option snapshot of node_swap asks for."""
+    if not parameters["snapshot"]:
+        return [], NO_SNAPSHOTS
+    dirs = snapshot.directories(parameters["snapshot"])
+    restore = Restore(dirs, backup_dir, parameters["snapshot"]["restore"] and parameters["state"] == "restored")
+    return [restore] if restore.source or restore.is_requested else [], SwapSnapshots(dirs, backup_dir, address, restore)
+
+
+class SwapSnapshots(Snapshots):
+    """address: where the server accepts clients. restore: the Restore of the same swap."""
+
+    def __init__(self, dirs, backup_dir, address, restore):
+        # type: (Dict[str, str], str, Tuple[str, int], Any) -> None
+        self._dirs = dirs
+        self._backup_dir = backup_dir
+        self._address = address
+        self._restore = restore
+        self._builder = None  # type: Optional[snapshot.Builder]
+        self._taken = []  # type: List[snapshot.Snapshot]
+        self._warn = None  # type: Optional[Callable[[str], None]]
+
+    def begin_rollback(self, note):
+        # type: (Callable[[str], None]) -> None
+        """The rollback needs a verdict of its own."""
+        self._warn = note
+        self._discard()
+        for path in [os.path.join(self._backup_dir, name) for name in snapshot.VERDICTS]:
+            if os.path.exists(path):
+                os.rename(path, os.path.join(self._backup_dir, snapshot.UPGRADE_VERDICT))
+
+    def prepare(self):
+        # type: () -> None
+        """Before an upgrade this is also the last chance to notice damage while the old process still serves the data."""
+        if self._warn and self._restore.is_to_be_undone():
+            return
+        with self._guarded():
+            builder = self._building()
+            builder.prepare()
+            if not self._warn:
+                builder.check_new_files()
+                self._refuse_removed_files()
+                builder.prepare()
+
+    def _refuse_removed_files(self):
+        # type: () -> None
+        accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("removed", ())
+        removed = job.persistent(lambda: [one for one in integrity.removed_while_open(self._dirs) if one not in accepted])
+        if removed:
+            raise FleetError(some(removed, 3), remedy="back up the shard with influxd backup before the server stops")
+
+    def take(self):
+        # type: () -> None
+        with self._guarded():
+            for name in snapshot.VERDICTS:
+                remove_entry(os.path.join(self._backup_dir, name))
+            self._taken.append(self._building().finish(self._purpose()))
+            self._builder = None
+            recorder.start(self._taken[-1], self._address)
+
+    def _purpose(self):
+        # type: () -> str
+        if not self._warn:
+            return snapshot.UPGRADE
+        return snapshot.RESTORE if self._restore.replaced_data() else snapshot.ROLLBACK
+
+    def seal(self):
+        # type: () -> None
+        self._discard()
+        for taken in self._taken:
+            for path in list(taken.dirs.values()) + [taken.manifest_path]:
+                if os.path.exists(path):
+                    sync_tree(os.path.realpath(path))
+
+    def _building(self):
+        # type: () -> snapshot.Builder
+        self._builder = self._builder or snapshot.Builder(self._dirs, self._backup_dir)
+        return self._builder
+
+    def _discard(self):
+        # type: () -> None
+        if self._builder:
+            snapshot.remove(self._builder.snapshot.path)
+        self._builder = None
+
+    @contextlib.contextmanager
+    def _guarded(self):
+        # type: () -> Iterator[None]
+        """A failed snapshot stops an upgrade, but never a rollback."""
+        try:
+            yield
+        except (FleetError, EnvironmentError) as error:
+            self._discard()
+            if not self._warn:
+                raise
+            self._warn("the snapshot for verifying the rollback failed: {0}".format(error))

@@ -1,0 +1,84 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_data_check
+short_description: Check the files of a running InfluxDB for damage that a restart would expose
+version_added: 0.1.0
+description:
+  - Checks every block of every TSM file, the tombstones, the WAL, C(meta.db), and the headers of tsi1 indexes and series files.
+  - Then queries each series and field of each shard, to learn what the running version does not serve.
+  - Runs on the node at low I/O priority and needs only Python there. The database C(_internal) is not checked.
+author:
+  - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_data
+  - dbfleet.upgrade.influxdb_folders
+seealso:
+  - module: dbfleet.upgrade.influxdb_data_verify
+"""
+
+EXAMPLES = r"""
+- name: Check the data before a restart
+  dbfleet.upgrade.influxdb_data_check:
+    backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
+  register: check
+  failed_when: check is failed or check.damage | length > 0
+"""
+
+RETURN = r"""
+damage:
+  description: One sentence for each damaged shard, series file or metadata object, naming the file.
+  returned: success
+  type: list
+  elements: str
+  sample: ["/var/lib/influxdb/data/db/autogen/78/000000001-000000001.tsm is damaged: it does not start with the TSM header"]
+unserved:
+  description: An example for each shard with data that is in its files but not returned by the server.
+  returned: success
+  type: list
+  elements: str
+skipped:
+  description: What could not be queried within the server's limits.
+  returned: success
+  type: list
+  elements: str
+snapshot:
+  description: The snapshot that a change would take, as RV(dbfleet.upgrade.influxdb_snapshot_info#module:next).
+  returned: success
+  type: dict
+baseline:
+  description: File checksums and known problems. Save it as C(checked.json) in O(backup_dir) for the snapshot and the verification.
+  returned: success
+  type: dict
+progress:
+  description: The shards and bytes that were read.
+  returned: success
+  type: dict
+  sample: {shards_done: 156, shards_total: 156, bytes_done: 125829120, bytes_total: 125829120}
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(job.ARGUMENTS, supports_check_mode=True)
+    job.lower_io_priority()
+    run(module, lambda: Check(module.params).run())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,97 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_data_verify
+short_description: Verify that InfluxDB holds and serves the data of its snapshot
+version_added: 0.1.0
+description:
+  - Compares the server's files with the snapshots that M(dbfleet.upgrade.node_swap) took. A shard either has the same files, by checksum,
+    or is compared value by value.
+  - Queries each series and field of each shard, and each tag value of a tsi1 index, within the server's query limits.
+  - What clients and retention changed after the start is reported in the notes and is not a difference.
+  - Differences do not fail the task. Runs on the node at low I/O priority and needs only Python there.
+author:
+  - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_data
+  - dbfleet.upgrade.influxdb_folders
+seealso:
+  - module: dbfleet.upgrade.influxdb_data_check
+"""
+
+EXAMPLES = r"""
+- name: Verify the data after node_swap
+  dbfleet.upgrade.influxdb_data_verify:
+    backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
+  register: verified
+
+- name: Stop unless everything was compared and nothing differs
+  ansible.builtin.assert:
+    that: verified.comparison | dbfleet.upgrade.fleet('objection', []) == ''
+"""
+
+RETURN = r"""
+comparison:
+  description: The result. Empty if the change was made without snapshots.
+  returned: success
+  type: dict
+  contains:
+    sentence:
+      description: What was compared and how much, or the number of differences.
+      type: str
+      sample: all 62400 values in 156 shards verified
+    differences:
+      description: The first 50 losses, each naming the shard or metadata object.
+      type: list
+      elements: str
+    skipped:
+      description: What was not compared, and why. If it is not empty, the comparison is partial.
+      type: list
+      elements: str
+    notes:
+      description: Facts that are not losses, such as client activity.
+      type: list
+      elements: str
+    before:
+      description: The numbers of databases, users, shards and values in the snapshot.
+      type: dict
+    after:
+      description: The same now. Shards and values that were added since are not counted.
+      type: dict
+needs_fingerprint:
+  description:
+    - Whether the fingerprint from before the change must be compared too, with M(dbfleet.upgrade.influxdb_fingerprint).
+    - This is the case if the metadata is not in a C(meta.db), or the upgrade was made without a snapshot and never verified.
+  returned: success
+  type: bool
+progress:
+  description: The shards and bytes that were read.
+  returned: success
+  type: dict
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(job.ARGUMENTS, supports_check_mode=True)
+    job.lower_io_priority()
+    run(module, lambda: Verification(module.params).run())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,131 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_snapshot_info
+short_description: Describe the snapshots of an InfluxDB upgrade
+version_added: 0.1.0
+description:
+  - Reports when the snapshot from before an upgrade was taken, whether it can be restored, and the space for another one.
+  - The server does not need to be running.
+author:
+  - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_folders
+attributes:
+  check_mode:
+    description: The module changes nothing.
+    support: full
+  diff_mode:
+    description: Not supported.
+    support: none
+options:
+  backup_dir:
+    description: The directory of the change, C(backup/ID) below the state directory.
+    type: path
+    required: true
+  check_restore:
+    description: Read the whole snapshot and check the disk space, to find out whether it can be restored.
+    type: bool
+    default: false
+"""
+
+EXAMPLES = r"""
+- name: Check that the snapshot can be restored
+  dbfleet.upgrade.influxdb_snapshot_info:
+    backup_dir: /var/lib/dbfleet/backup/influxdb-1.8.10-1.12.4
+    check_restore: true
+  register: snapshots
+"""
+
+RETURN = r"""
+taken:
+  description: When the snapshot from before the upgrade was taken. Empty if there is none.
+  returned: success
+  type: str
+  sample: "2026-11-21T06:00:00Z"
+in_use:
+  description: Whether the change is verified with snapshots.
+  returned: success
+  type: bool
+restore_problem:
+  description: With O(check_restore), why the snapshot cannot be restored. Otherwise empty.
+  returned: success
+  type: str
+next:
+  description: The snapshot that would be taken now.
+  returned: success
+  type: dict
+  contains:
+    mode:
+      description: V(link) if the TSM files can be hard-linked, otherwise V(copy).
+      type: str
+    path:
+      description: The directory that receives the data files.
+      type: str
+    bytes:
+      description: The most disk space that the snapshot can hold, once the server has compacted or dropped everything in it.
+      type: int
+    copied_bytes:
+      description: The disk space that it needs immediately.
+      type: int
+    free_bytes:
+      description: The free disk space.
+      type: int
+    fits:
+      description: Whether the free space is enough.
+      type: bool
+"""
+
+import os
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, placement, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = dict(FOLDERS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False})
+
+
+def describe(params):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    dirs, backup_dir = snapshot.directories(params), local(params["backup_dir"])
+    restore, problem = Restore(dirs, backup_dir, params["check_restore"]), ""
+    try:
+        restore.refuse_undo()
+    except FleetError as error:
+        problem = str(error)
+    return {
+        "changed": False,
+        "taken": restore.source.taken() if restore.source else "",
+        "in_use": any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots")),
+        "restore_problem": problem,
+        "next": placement.plan(dirs, backup_dir),
+    }
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(ARGUMENTS, supports_check_mode=True)
+    job.lower_io_priority()
+    run(module, lambda: describe(module.params))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,57 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A restart of a loopback server with the snapshot steps that a swap performs around it."""
+
+from __future__ import annotations
+
+import json
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, swap_snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
+
+
+class Change:
+    def __init__(self, server, backup_dir):
+        self.server, self.backup_dir, self.notes = server, backup_dir, []
+        self.dirs = {name: str(getattr(server, name)) for name in ("meta_dir", "data_dir", "wal_dir")}
+        backup_dir.mkdir(parents=True, exist_ok=True)
+
+    def params(self, **options):
+        user, password = self.server.credentials or (None, None)
+        defaults = {name: spec.get("default") for name, spec in job.ARGUMENTS.items()}
+        own = {"url": self.server.url, "username": user, "password": password, "backup_dir": str(self.backup_dir)}
+        return {**defaults, **self.dirs, **own, "interval": 0, **options}
+
+    def check(self, **options):
+        result = Check(self.params(**options)).run()
+        (self.backup_dir / "checked.json").write_text(json.dumps(result["baseline"]))
+        return result
+
+    def hooks(self, rollback=False, restore=False):
+        options = {"snapshot": {**self.dirs, "restore": restore}, "state": "restored" if rollback else "swapped"}
+        return swap_snapshots.from_options(options, str(self.backup_dir), (self.server.host, self.server.port))
+
+    def restart(self, damage=None, at_stop=None, rollback=False, restore=False):
+        """damage runs between the snapshot and the start, at_stop between the stop and the snapshot."""
+        changes, snapshots = self.hooks(rollback, restore)
+        if rollback:
+            for change in changes:
+                change.refuse_undo()
+            snapshots.begin_rollback(self.notes.append)
+        snapshots.prepare()
+        self.server.stop()
+        for change in changes if rollback else ():
+            change.undo(self.notes.append)
+        for step in (at_stop, snapshots.take, damage, self.server.start):
+            if step:
+                step()
+
+    def verify(self, **options):
+        return Verification(self.params(**options)).run()["comparison"]
+
+    def conclude(self, record=None):
+        """Save a verdict, which ends the recorder."""
+        (self.backup_dir / "proved.json").write_text(json.dumps(record or {}))
