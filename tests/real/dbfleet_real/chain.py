@@ -23,7 +23,7 @@ from dbfleet_lab.influx import Influx
 from dbfleet_lab.node import PRODUCTION, Node
 from dbfleet_lab.podman import Podman
 from dbfleet_lab.product import side_by_side
-from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.production_clients import KINDS, Clients
 from dbfleet_lab.production_model import Model
 from dbfleet_lab.shell import LabError
 from dbfleet_real.fleet import LAB, LOGS
@@ -46,6 +46,20 @@ class Server:
 
     def client(self) -> Influx:
         return influxdb.client(self.node, self.podman.cache)
+
+    def clients(self) -> Clients:
+        """Return the clients for one run.
+
+        1.6 with tsi1 can lose a series if it stops during a DELETE, in any restart, so it gets its deletes beforehand.
+        """
+        clients = Clients(self.client(), self.model, interval=0.5)
+        if self.index == "tsi1" and self.client().wait().startswith("1.6."):
+            for _kind in KINDS:
+                clients.step()
+            kinds = [kind for kind in KINDS if kind not in ("delete", "drop")]
+            print(f"  {self}: clients delete before this run, not during it", flush=True)
+            return Clients(self.client(), self.model, kinds, clients.interval)
+        return clients
 
     def check(self, version: str) -> None:
         """Check the node now, and again after a restart and new series, which expose a damaged index."""
@@ -113,7 +127,7 @@ class Chain:
         started = time.monotonic()
         settings = {**settings, "fleet_accept": common.chosen("ACCEPT", [])}
         with ExitStack() as running:
-            clients = [running.enter_context(Clients(one.client(), one.model, interval=0.5)) for one in self.servers]
+            clients = [running.enter_context(one.clients()) for one in self.servers]
             report = run_playbook(
                 self.installation, playbook, [self.inventory], settings, self.directory / f"{playbook}-{version}"
             )
