@@ -49,3 +49,33 @@ options:
 requirements:
   - requests >= 2.20.0 (Python library), on the host on which the module runs
 """
+
+    DATA_NODES = r"""
+options:
+  data_nodes:
+    description:
+      - Where the module reaches the HTTP API of data nodes.
+      - A node that is not listed is reached at the host of its cluster address, with the port and scheme that the meta nodes report.
+        For a node that has not joined yet, the default port is 8086.
+    type: list
+    elements: dict
+    default: []
+    suboptions:
+      address:
+        description: The node's cluster address, as in C(influxd-ctl show).
+        type: str
+        required: true
+      host:
+        description: Name or address of the node itself, never of a load balancer.
+        type: str
+        required: true
+      port:
+        description: Port of its HTTP API.
+        type: int
+      ssl:
+        description: Whether it uses HTTPS.
+        type: bool
+  data_password:
+    description: Password of O(username), an administrator, on the data nodes. Defaults to O(password); needed with O(shared_secret).
+    type: str
+"""

@@ -20,9 +20,11 @@ description:
     was there, and a removal that failed may have removed it.
   - A data node that has the only copy of a shard is not removed. The meta nodes would do it, and the shard's data would be gone without a
     word. Shards of C(_internal) do not count.
+  - A data node that already has shards is not added. Its shard ids would collide with those of the cluster and mix databases.
   - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -48,7 +50,9 @@ options:
     choices: [present, absent]
     default: present
   force:
-    description: Removes a member that is down and will not come back. One that is started again all the same may disturb the cluster.
+    description:
+      - Removes a member that is down and will not come back. If it is started again, it may disturb the cluster.
+      - Adds a data node whose statistics (C(/debug/vars)) cannot be read. A node that reports shards is still refused.
     type: bool
     default: false
 notes:
@@ -89,6 +93,7 @@ member:
 reason:
   description:
     - V(last-copy) means that the data node has the only copy of a shard, V(member-silent) that the member is down and O(force) was not set.
+    - V(node-not-empty) means that the joining data node has shards, V(node-unchecked) that it could not be inspected.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure
   type: str
@@ -99,6 +104,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import set_member
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
 
@@ -112,6 +118,7 @@ SPEC = spec(
     address={"type": "str", "required": True},
     state={"type": "str", "choices": ["present", "absent"], "default": "present"},
     force={"type": "bool", "default": False},
+    **data_nodes.ARGUMENTS
 )
 
 

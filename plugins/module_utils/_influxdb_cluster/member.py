@@ -10,6 +10,7 @@ __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL, find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -23,8 +24,8 @@ PAUSE = 0.5
 """Seconds between two looks at the cluster: a change is there at once, unless another meta node comes to lead them just then."""
 
 
-def set_member(params, connect, check_mode, sleep):
-    # type: (Found, Callable[[Found], Any], bool, Callable[[float], Any]) -> Found
+def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
+    # type: (Found, Callable[[Found], Any], bool, Callable[[float], Any], Any) -> Found
     """What influxdb_cluster_member returns. connect makes a MetaNode out of the module's parameters and one address."""
     leader, _said, nodes = find_leader(params, connect)
     member = _find(leader, params)
@@ -33,6 +34,8 @@ def set_member(params, connect, check_mode, sleep):
         return {"changed": False, "member": member}
     if member:
         _can_go(member, leader.shards(), params["force"])
+    elif params["kind"] == "data":
+        _require_empty(data_nodes(params, leader.members()), params["address"], params["force"])
     if check_mode:
         return {"changed": True, "member": None}
     failure = _attempted(_change(leader, member, params, nodes, connect))
@@ -83,6 +86,29 @@ def _attempted(change):
     except FleetError as error:
         return error
     return None
+
+
+def _require_empty(nodes, address, force):
+    # type: (Any, str, bool) -> None
+    """Refuse a joining node that has shards: it finds shards by id, and would serve its own as those of the cluster's databases."""
+    try:
+        shards = nodes.statistics(address, "shard")
+    except FleetError as error:
+        if force:
+            return
+        raise FleetError(
+            "Cannot check that {0} has no shards. List its HTTP API in data_nodes, or set force if its data and wal directories "
+            "are empty. {1}".format(address, error),
+            reason="node-unchecked",
+        )
+    if shards:
+        databases = sorted({shard["tags"]["database"] for shard in shards})
+        raise FleetError(
+            "{0} already has {1} shards, in {2}".format(address, len(shards), some(databases)),
+            "an empty node, because its shard ids would collide with the cluster's and mix databases",
+            "stop the node, move its meta, data and wal directories aside, and start it again; influxdb_transfer can import them later",
+            reason="node-not-empty",
+        )
 
 
 def _can_go(member, shards, force):

@@ -58,12 +58,24 @@ class Leader(object):
             raise self.fails
 
 
-def change(leader, check_mode=False, **params):
+class Nodes(object):
+    """Data nodes. held: the databases of their shards, or the error of the request."""
+
+    def __init__(self, held=()):
+        self.held = held
+
+    def statistics(self, _address, _name):
+        if isinstance(self.held, FleetError):
+            raise self.held
+        return [{"tags": {"database": name}} for name in self.held]
+
+
+def change(leader, check_mode=False, nodes=None, **params):
     """What the module returns, and how long it waited."""
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
     given.update({"state": "present", "force": False}, **params)
-    found = set_member(given, lambda target: leader, check_mode, slept.append)
+    found = set_member(given, lambda target: leader, check_mode, slept.append, lambda *_: nodes or Nodes())
     return found, len(slept)
 
 
@@ -73,6 +85,20 @@ def test_a_member_is_added_once():
     assert (found["changed"], found["member"]["id"]) == (True, 9)
     assert change(leader)[0] == {"changed": False, "member": found["member"]}
     assert leader.asked == [("add", "data", "data1:8088")]
+
+
+@pytest.mark.parametrize("options", [{}, {"force": True}, {"check_mode": True}])
+def test_a_node_with_shards_is_not_added(options):
+    leader = Leader([META])
+    with pytest.raises(FleetError, match="already has 2 shards, in _internal, old"):
+        change(leader, nodes=Nodes(["old", "_internal"]), **options)
+    assert leader.asked == []
+
+
+def test_a_node_that_cannot_be_inspected_is_added_only_by_force():
+    with pytest.raises(FleetError, match="Cannot check that data1:8088 has no shards"):
+        change(Leader([META]), nodes=Nodes(DOWN))
+    assert change(Leader([META]), nodes=Nodes(DOWN), force=True)[0]["changed"]
 
 
 def test_names_of_hosts_have_no_capitals():

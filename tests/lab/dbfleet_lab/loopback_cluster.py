@@ -1,0 +1,83 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A real InfluxDB Cluster on loopback: one meta node and any number of data nodes."""
+
+from __future__ import annotations
+
+import json
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from dbfleet_lab import loopback
+from dbfleet_lab.influxd import Influxd
+from dbfleet_lab.shell import run, wait_until
+
+VARIABLE = "DBFLEET_INFLUXDB_CLUSTER"
+"""Names a directory with influxd, influxd-meta and influxd-ctl."""
+
+META_CONFIG = """\
+reporting-disabled = true
+hostname = "{host}"
+[meta]
+dir = "{directory}/meta"
+bind-address = "{host}:{raft}"
+http-bind-address = "{host}:{http}"
+gossip-frequency = "250ms"
+"""
+
+
+def address(node: Influxd) -> str:
+    """Return a data node's cluster address."""
+    return f"{node.host}:{node.rpc_port}"
+
+
+class LoopbackCluster:
+    """Starts the meta node. All processes end with the exit stack."""
+
+    def __init__(self, binaries: Path, directory: Path, stack: ExitStack) -> None:
+        self.binaries, self.directory, self._stack = binaries, directory, stack
+        self.nodes: list[Influxd] = []
+        self.host = loopback.HOST
+        self.port, raft = loopback.ports(2)
+        config = directory / "meta.conf"
+        config.write_text(META_CONFIG.format(host=self.host, directory=directory, raft=raft, http=self.port))
+        command = [str(binaries / "influxd-meta"), "-config", str(config)]
+        stack.enter_context(loopback.running(command, self.host, self.port, directory / "meta.log"))
+        self.ctl("add-meta", f"{self.host}:{self.port}")
+
+    def ctl(self, *arguments: object) -> None:
+        """Run influxd-ctl."""
+        run([str(self.binaries / "influxd-ctl"), "-bind", f"{self.host}:{self.port}", *map(str, arguments)])
+
+    def get(self, path: str) -> Any:
+        """Return a JSON response of the meta node."""
+        return json.loads(loopback.ask(self.port, "GET", path, None)[1])
+
+    def start_node(self) -> Influxd:
+        """Start a data node that is not a member. Its shards become cold within seconds."""
+        directory = self.directory / f"data{len(self.nodes) + 1}"
+        config = {
+            "": {"hostname": self.host, "gossip-frequency": "250ms"},
+            "data": {"cache-snapshot-write-cold-duration": "1s", "compact-full-write-cold-duration": "2s"},
+            "hinted-handoff": {"dir": str(directory / "hh")},
+        }
+        self.nodes.append(self._stack.enter_context(Influxd(directory, self.binaries / "influxd", config)))
+        return self.nodes[-1]
+
+    def add_nodes(self, count: int) -> list[Influxd]:
+        """Start data nodes and add them."""
+        for _number in range(count):
+            self.ctl("add-data", address(self.start_node()))
+        wait_until("all report a version", lambda: all(one["version"] for one in self.get("/show-cluster")["data"]))
+        return self.nodes[-count:]
+
+    def wait_until_cold(self) -> None:
+        """Wait until no replica is being written or compacted."""
+
+        def is_cold() -> bool:
+            shards = self.get("/show-shards?verbose=true")
+            return all(owner["state"] != "hot" for shard in shards for owner in shard["owners"])
+
+        wait_until("all shards are cold", is_cold)
