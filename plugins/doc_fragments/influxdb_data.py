@@ -26,6 +26,7 @@ options:
       - V(points) reads every value.
       - V(series) reads the indexes of the TSM files and queries each series and field, but skips the other values.
       - V(metadata) queries no data.
+      - A verification uses the level of the saved baseline, if there is one.
     type: str
     choices: [metadata, series, points]
     default: points

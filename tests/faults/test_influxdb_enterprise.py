@@ -139,7 +139,7 @@ def test_writes_that_wait_for_a_node_keep_all_others_in_service(lasting: Cluster
 
 
 MARKS = [
-    pytest.param(task("influxdb_enterprise", "Take the fingerprint"), id="stage"),
+    pytest.param(task("influxdb", "Take the fingerprint"), id="stage"),
     pytest.param(task("influxdb_enterprise", "Wait until all members know its release"), id="meta"),
     pytest.param("Wave 4 of 5", id="between"),
     pytest.param("data1  swap: ", id="swap"),

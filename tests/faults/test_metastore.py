@@ -259,7 +259,7 @@ def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], step: str
         for name in (
             "Take the backup of the metastore and prove it",
             "Change the release",
-            "Prove that the node holds what it held",
+            "Verify the data against the snapshot",
         )
     ],
 )

@@ -25,7 +25,7 @@ MARKS = [
     pytest.param(task("influxdb", "Rehearse the start of the new release"), id="stage"),
     pytest.param(task("influxdb", "Take the fingerprint"), id="backup"),
     pytest.param(task("influxdb", "Change the release"), id="upgrade", marks=[pytest.mark.sample, pytest.mark.smoke]),
-    pytest.param(task("influxdb", "Prove that the node holds what it held"), id="verify"),
+    pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
     pytest.param(task("fleet", "Report"), id="report"),
 ]
 """What the controller's output shows when the phase is on."""

@@ -41,10 +41,11 @@ class Verification(job.Job):
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
-        super(Verification, self).__init__(params)
+        self.checked = read_json(os.path.join(local(params["backup_dir"]), snapshot.CHECKED))
+        # The level of the baseline holds, so that a later run with a lower one cannot clear a failed comparison.
+        super(Verification, self).__init__(dict(params, level=self.checked.get("level", params["level"])))
         self.snapshots = snapshot.unverified(self.backup_dir)
         self.periods = [Period(one) for one in self.snapshots]
-        self.checked = read_json(os.path.join(self.backup_dir, snapshot.CHECKED))
         self.is_rollback = os.path.exists(os.path.join(self.backup_dir, snapshot.UPGRADE_VERDICT))
 
     def begin(self):

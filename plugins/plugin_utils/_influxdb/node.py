@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import backup_bytes, check
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import local_url
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
     recovery,
@@ -41,7 +41,6 @@ SHARDS = ("formats", "b1", "tsi1", "others", "elsewhere", "misread", "data_bytes
 """What influxdb_shard_info sees that the checks and the backup have to know."""
 
 LOST = "metastore-lost"
-MISSING = "data-missing"
 
 SWAP_ID = swap_id("influxdb", "influxdb_metastore")
 """How a swap of an InfluxDB node is named: PATH-FROM-TO."""
@@ -318,8 +317,7 @@ def files_of_service(node: Facts) -> list[str]:
 def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return how node_swap asks this node's server, on the node itself, whether it serves this version."""
     http = node["settings"]["http"]
-    url = f"{'https' if http['https'] else 'http'}://{http['address']}/ping"
-    probe = {"url": url, "version": version, "timeout": timeout}
+    probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}
     return {**probe, "certificate": http["certificate"]} if http["https"] else probe
 
 
@@ -356,9 +354,16 @@ def config_summary(merged: Facts) -> dict[str, Any]:
     return {**told, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}
 
 
-def kept(node: Facts) -> dict[str, Any]:
-    """Return what the engine's recovery has to know."""
-    return recovery(node, SWAP_ID)
+def kept(node: Facts, restores: bool = False) -> dict[str, Any]:
+    """Return the changes that a rollback or recovery can undo.
+
+    A rollback that failed its verification can be repeated to restore the snapshot.
+    """
+    found = recovery(node, SWAP_ID)
+    change = _unverified(node) if restores and not found["unfinished"] else {}
+    if change and same(change["source"], node["version"]):
+        found["unfinished"] = {key: change[key] for key in ("id", "source", "target")}
+    return found
 
 
 def preflight(node: Facts, target: str, offer: Facts, merged: Facts, way_back: Facts) -> list[dict[str, str]]:
@@ -401,31 +406,19 @@ def _without_effects(findings: list[dict[str, str]]) -> list[dict[str, str]]:
     return [one for one in findings if one["id"] not in WHILE_IT_IS_DOWN]
 
 
-def unproved(node: Facts, direction: str) -> dict[str, Any]:
-    """Return the change whose fingerprint was never met again: id, since, source and target; {} where there is none.
+def unproved(node: Facts, direction: str, restores: bool = False) -> dict[str, Any]:
+    """Return the oldest change that was never verified: id, since, source and target; {} if there is none.
 
-    A change that is just to be undone or finished is compared by that.
+    A change that this run finishes or rolls back is verified as part of that.
     """
-    changes = [{**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"]))]
-    is_open = direction != "upgrade" and changes and same(changes[0]["target"], node["version"])
-    return {} if not changes or node["resume"] or not node.get("server") or is_open else changes[0]
+    change = _unverified(node)
+    is_undone = change and direction == "rollback" and (restores or same(change["target"], node["version"]))
+    return {} if node["resume"] or not node.get("server") or is_undone else change
 
 
-def missing(change: Facts, comparison: Facts) -> list[dict[str, str]]:
-    """Return the finding about what an earlier change lost. comparison is what compared() says of it."""
-    if not comparison["differences"]:
-        return []
-    since = datetime.fromtimestamp(change["since"], tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
-    return [
-        finding(
-            MISSING,
-            "blocker",
-            f"Since the change from {change['source']} to {change['target']} of {since}, {comparison['sentence']} from what the node held:"
-            f" {'; '.join(comparison['differences'][:3])}",
-            f"look for it before anything else is changed; what was kept then is in the folder backup/{change['id']} of the state folder."
-            f" If it is known and no loss, put {MISSING} into fleet_accept",
-        )
-    ]
+def _unverified(node: Facts) -> dict[str, Any]:
+    changes = ({**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"])))
+    return next(changes, {})
 
 
 def with_copies(findings: Sequence[Mapping[str, str]], found: Facts) -> list[dict[str, str]]:

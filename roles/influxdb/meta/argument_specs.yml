@@ -89,6 +89,21 @@ argument_specs:
         description: Path, on the node, of the influx_tsm that converts them. The one that the new release brings where it is not given.
         type: str
         default: ""
+      influxdb_verify_method:
+        description:
+          - C(auto) verifies the data against a snapshot, and by query if the node has b1 or bz1 shards or no disk space for a snapshot.
+          - C(query) takes no snapshot. It is slower, and reports overwrites and deletes by clients as differences.
+        type: str
+        choices: [auto, query]
+        default: auto
+      influxdb_rollback_data:
+        description:
+          - The data with which the playbook C(dbfleet.upgrade.rollback) starts the old version. An automatic rollback always keeps the data.
+          - C(keep) keeps everything that was written since the upgrade.
+          - C(snapshot) restores the snapshot from before the upgrade, and moves the current data aside.
+        type: str
+        choices: [keep, snapshot]
+        default: keep
       influxdb_fingerprint_row_budget:
         description: Upper limit for the number of counts that are recorded of a node. See M(dbfleet.upgrade.influxdb_fingerprint).
         type: int

@@ -27,6 +27,7 @@
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ (influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm)) if influxdb_convert_shards | bool else omit }}"
+    snapshot: "{{ (influxdb_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.to, influxdb_ready_timeout) }}"
     rollback_ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.from, influxdb_ready_timeout) }}"
     rollback: "{{ fleet_rollback }}"

@@ -45,17 +45,13 @@
     - not (influxdb_backup == 'metadata' and fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft'))
     - influxdb_node.resume is none
 
-- name: Take the fingerprint
-  ansible.builtin.include_tasks: fingerprint.yml
-  vars:
-    influxdb_baseline: {}
+- name: Save the baseline for the verification
+  ansible.builtin.include_tasks: baseline.yml
   when: influxdb_node.resume is none
 
-- name: Keep the fingerprint
-  dbfleet.upgrade.node_note:
-    path: "{{ influxdb_backup_dir }}/fingerprint.json"
-    content: "{{ __influxdb_print.fingerprint | to_json }}"
-  when: influxdb_node.resume is none
+- name: Find the baseline of the interrupted change
+  ansible.builtin.include_tasks: snapshots.yml
+  when: influxdb_node.resume is not none
 
 - name: Note what was kept
   ansible.builtin.set_fact:
@@ -65,4 +61,5 @@
       bytes: "{{ (__influxdb_copies.bytes | int) + (__influxdb_backup.bytes | default(0) | int) }}"
       files: "{{ (__influxdb_copies.files | length) + (__influxdb_backup.files | default(0) | int) }}"
       verified: true
+      snapshot: "{{ (__influxdb_snapshots.next if influxdb_node.resume else __influxdb_data.snapshot) if influxdb_uses_snapshot else {} }}"
     fleet_phase_detail: "{{ influxdb_backup }} backup, {{ __influxdb_copies.files | length }} files copied, verified"

@@ -10,7 +10,7 @@
     username: "{{ influxdb_admin_user or omit }}"
     password: "{{ influxdb_admin_password or omit }}"
     timeout: "{{ influxdb_timeout }}"
-    level: "{{ fleet_verify_level }}"
+    level: "{{ influxdb_query_level | default(fleet_verify_level) }}"
     row_budget: "{{ influxdb_fingerprint_row_budget }}"
     baseline: "{{ influxdb_baseline or omit }}"
   register: __influxdb_print

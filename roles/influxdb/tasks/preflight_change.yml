@@ -61,3 +61,11 @@
     fleet_offer: "{{ influxdb_offer }}"
     fleet_replaced: ["{{ influxdb_node.config_path }}"]
     fleet_resumes: "{{ influxdb_node.resume is not none }}"
+
+# This reads all data, so it is left out for a node that is refused anyway.
+- name: Check the data
+  ansible.builtin.include_tasks: check_data.yml
+  when:
+    - influxdb_node.server is not none
+    - influxdb_node.resume is none
+    - "'error' not in fleet_findings | map(attribute='severity')"

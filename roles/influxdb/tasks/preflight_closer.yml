@@ -15,6 +15,13 @@
     - hostvars['localhost'].fleet_run.direction != 'upgrade'
     - influxdb_node.settings is not none
 
+- name: Check the snapshot that is to be restored
+  ansible.builtin.include_tasks: preflight_restore.yml
+  when:
+    - influxdb_restores
+    - influxdb_node.settings is not none
+    - (fleet_kept.unfinished or fleet_kept.last) is not none
+
 - name: Look for what the node held before a change that was never proved
   ansible.builtin.include_tasks: unproved.yml
   when: influxdb_unproved | length > 0

@@ -11,8 +11,8 @@
   ansible.builtin.include_tasks: metastore.yml
   when: fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft')
 
-- name: Take a fingerprint of what the new release holds
-  ansible.builtin.import_tasks: fingerprint_back.yml
+- name: Prepare the baseline for verifying the rollback
+  ansible.builtin.import_tasks: baseline_rollback.yml
 
 - name: Put the old release back
   dbfleet.upgrade.node_swap:
@@ -24,6 +24,7 @@
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm) }}"
     rollback_package: "{{ __influxdb_old | dbfleet.upgrade.fleet('swap_package') }}"
+    snapshot: "{{ (influxdb_node | dbfleet.upgrade.influxdb('snapshot_option', influxdb_restores)) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.to, influxdb_ready_timeout) }}"
     rollback_ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.from, influxdb_ready_timeout) }}"
     timeout: "{{ fleet_swap_timeout }}"

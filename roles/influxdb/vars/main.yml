@@ -5,6 +5,10 @@ influxdb_staged_tsm: "{{ fleet_state_dir }}/stage/influx_tsm"
 influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 influxdb_served_config: "{{ influxdb_config_path or (__influxdb_look.node | dbfleet.upgrade.influxdb('config_path')) }}"
 influxdb_folders: "{{ {} if influxdb_node.settings is none else __influxdb_look.folders if __influxdb_shards is skipped else __influxdb_shards }}"
+influxdb_restores: "{{ influxdb_rollback_data == 'snapshot' and hostvars['localhost'].fleet_run.direction == 'rollback' }}"
+
+# The node whose data is checked and verified. The role influxdb_enterprise passes a data node instead.
+influxdb_subject: "{{ influxdb_node }}"
 
 # Where the server answers whoever asks it.
 influxdb_api:

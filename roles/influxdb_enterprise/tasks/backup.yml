@@ -23,4 +23,5 @@
       bytes: "{{ __influxdb_enterprise_copies.bytes + __influxdb_enterprise_data.bytes | default(0) }}"
       files: "{{ __influxdb_enterprise_copies.files | length }}"
       verified: true
+      snapshot: "{{ __influxdb_data.snapshot | default({}) if influxdb_uses_snapshot else {} }}"
     fleet_phase_detail: "{{ __influxdb_enterprise_copies.files | length }} files copied; the cluster is whole"

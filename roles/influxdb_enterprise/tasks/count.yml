@@ -1,7 +1,7 @@
 ---
-# What a data node holds is counted as in a single server of InfluxDB: influxdb_enterprise_count names the task file of that role.
-# influxdb_enterprise_counted is the host that is asked, and that keeps what was counted, in influxdb_backup_dir.
-- name: Count what a data node holds
+# Data nodes are checked and verified by the tasks of the role influxdb: influxdb_enterprise_count names its task file, and
+# influxdb_enterprise_counted the data node that the tasks run on.
+- name: Run the verification step on the data node
   ansible.builtin.include_role:
     name: dbfleet.upgrade.influxdb
     tasks_from: "{{ influxdb_enterprise_count }}"
@@ -9,6 +9,7 @@
     apply:
       delegate_to: "{{ influxdb_enterprise_counted }}"
   vars:
+    influxdb_subject: "{{ hostvars[influxdb_enterprise_counted].influxdb_enterprise_node }}"
     influxdb_api:
       host: "{{ hostvars[influxdb_enterprise_counted].influxdb_enterprise_node.address.host }}"
       port: "{{ hostvars[influxdb_enterprise_counted].influxdb_enterprise_node.address.port }}"

@@ -37,6 +37,7 @@
     influxdb_enterprise_node: "{{ __influxdb_enterprise_node }}"
     # Until the checks find something.
     influxdb_unproved: {}
+    influxdb_uses_snapshot: false
     fleet_kept: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('kept') }}"
     fleet_node: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('summary', influxdb_enterprise_offer, fleet_cluster, fleet_rank | int,
       hostvars['localhost'].fleet_run.direction) }}"

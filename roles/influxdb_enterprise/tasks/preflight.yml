@@ -90,3 +90,12 @@
         rolespec_validate: false
       vars:
         fleet_offer: "{{ influxdb_enterprise_offer }}"
+
+    - name: Check the data of a data node
+      ansible.builtin.include_tasks: count.yml
+      vars:
+        influxdb_enterprise_count: check_data
+        influxdb_enterprise_counted: "{{ inventory_hostname }}"
+      when:
+        - influxdb_enterprise_node.kind == 'data'
+        - "'error' not in fleet_findings | map(attribute='severity')"

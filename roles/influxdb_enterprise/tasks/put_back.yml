@@ -9,6 +9,7 @@
     left_by_new: "{{ influxdb_enterprise_left }}"
     stop_first: "{{ influxdb_enterprise_rewritten }}"
     rollback_package: "{{ __influxdb_enterprise_old | dbfleet.upgrade.fleet('swap_package') }}"
+    snapshot: "{{ (influxdb_enterprise_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.to, influxdb_enterprise_ready_timeout) }}"
     rollback_ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.from, influxdb_enterprise_ready_timeout) }}"
     timeout: "{{ fleet_swap_timeout }}"

@@ -7,10 +7,14 @@
     sources: [cache]
   register: __influxdb_enterprise_old
 
-- name: Note that nothing is proved any more
-  ansible.builtin.file:
-    path: "{{ influxdb_enterprise_backup_dir }}/proved.json"
-    state: absent
+- name: Prepare the baseline for verifying the rollback of a data node
+  ansible.builtin.include_tasks: count.yml
+  vars:
+    influxdb_enterprise_count: baseline_rollback
+    influxdb_enterprise_counted: "{{ inventory_hostname }}"
+    # While versions are mixed only metadata queries are reliable, and some rollbacks restore the earlier metadata.
+    influxdb_renews_fingerprint: "{{ influxdb_uses_snapshot and not influxdb_enterprise_rewritten }}"
+  when: influxdb_enterprise_node.kind == 'data'
 
 - name: Stop all nodes of a cluster that goes back at once
   ansible.builtin.include_tasks: stop.yml

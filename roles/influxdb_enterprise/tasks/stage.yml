@@ -50,19 +50,9 @@
     path: "{{ influxdb_enterprise_backup_dir }}/fingerprint.json"
   register: __influxdb_enterprise_counted
 
-- name: Take the fingerprint of what the cluster holds, seen from this data node
-  when:
-    - influxdb_enterprise_node.kind == 'data'
-    - not __influxdb_enterprise_counted.stat.exists
-  block:
-    - name: Take the fingerprint
-      ansible.builtin.include_tasks: count.yml
-      vars:
-        influxdb_enterprise_count: fingerprint
-        influxdb_enterprise_counted: "{{ inventory_hostname }}"
-        influxdb_baseline: {}
-
-    - name: Keep the fingerprint
-      dbfleet.upgrade.node_note:
-        path: "{{ influxdb_enterprise_backup_dir }}/fingerprint.json"
-        content: "{{ __influxdb_print.fingerprint | to_json }}"
+- name: Save the baseline of a data node, or find that of an interrupted run
+  ansible.builtin.include_tasks: count.yml
+  vars:
+    influxdb_enterprise_count: "{{ 'snapshots' if __influxdb_enterprise_counted.stat.exists else 'baseline' }}"
+    influxdb_enterprise_counted: "{{ inventory_hostname }}"
+  when: influxdb_enterprise_node.kind == 'data'

@@ -15,6 +15,7 @@
     # The unit of 1.8.7 and later waits for an answer at the packaged address, and systemd ends a start that takes long.
     keep_unit: true
     left_by_new: "{{ influxdb_enterprise_added }}"
+    snapshot: "{{ (influxdb_enterprise_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.to, influxdb_enterprise_ready_timeout) }}"
     rollback_ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.from, influxdb_enterprise_ready_timeout) }}"
     rollback: "{{ fleet_rollback }}"

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb_node
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import speaking_against
 
@@ -539,6 +540,7 @@ LOSS = {"id": "influxdb-1.3.9-1.8.10", "since": 1766000000.0}
         ("1.3.9", "upgrade", True),
         ("1.8.10", "upgrade", True),
         ("1.3.9", "rollback", True),
+        ("1.8.10", "recover", True),
         ("1.8.10", "rollback", False),  # what is to be undone is compared when it is undone
     ],
 )
@@ -553,12 +555,12 @@ def test_a_change_that_was_never_proved_is_looked_at_again(runs: str, direction:
 def test_a_loss_stops_every_later_run_until_it_is_accepted_by_name() -> None:
     change = {**LOSS, "source": "1.3.9", "target": "1.8.10"}
     comparison = {"sentence": "2 differences", "differences": ['Database "a" is gone', "350 values before, 0 after"]}
-    [found] = influxdb_node.missing(change, comparison)
+    [found] = verification.missing(change, comparison)
     assert (found["id"], found["severity"]) == ("data-missing", "blocker")
     for words in ("from 1.3.9 to 1.8.10 of 2025-12-17 19:33 UTC", 'Database "a" is gone', "350 values before, 0 after"):
         assert words in found["message"]
     assert speaking_against([found], []) and not speaking_against([found], ["data-missing"])
-    assert influxdb_node.missing(change, {"sentence": "all is there", "differences": []}) == []
+    assert verification.missing(change, {"sentence": "all is there", "differences": []}) == []
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,18 @@
+---
+# fingerprint.json marks a change as unverified until it has a verdict, so it is written last.
+- name: Save the checksums for the snapshot
+  dbfleet.upgrade.node_note:
+    path: "{{ influxdb_backup_dir }}/checked.json"
+    content: "{{ __influxdb_data.baseline | to_json }}"
+  when: influxdb_uses_snapshot
+
+- name: Take the fingerprint
+  ansible.builtin.include_tasks: fingerprint.yml
+  vars:
+    influxdb_baseline: {}
+    influxdb_query_level: "{{ 'metadata' if influxdb_uses_snapshot else fleet_verify_level }}"
+
+- name: Save the fingerprint
+  dbfleet.upgrade.node_note:
+    path: "{{ influxdb_backup_dir }}/fingerprint.json"
+    content: "{{ __influxdb_print.fingerprint | to_json }}"

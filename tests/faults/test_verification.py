@@ -1,0 +1,113 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The verification through the playbooks: damage, busy clients, query limits, and restoring the snapshot."""
+
+from __future__ import annotations
+
+import shlex
+
+import pytest
+from conftest import task
+
+from dbfleet_lab.shell import wait_until
+
+ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
+FLUSH = "influxd backup -database db -since 2200-01-01T00:00:00Z $(mktemp -d) > /dev/null"
+RESTART = (
+    "systemctl restart influxdb; curl -s --retry 60 --retry-delay 1 --retry-connrefused http://127.0.0.1:8086/ping"
+)
+
+
+def query(fleet, text):
+    return fleet.sh("influx1", f"influx -database db -format csv -execute {shlex.quote(text)} | tail -1")
+
+
+def total(fleet):
+    return int(query(fleet, "SELECT sum(v) FROM m").rpartition(",")[2])
+
+
+def with_corrections(fleet):
+    """Return a node with 200 series whose values were corrected from 1 to 2, and the file with the corrections."""
+    one = fleet("--nodes", "1", "--data", "none")
+    query(one, "CREATE DATABASE db")
+    for value in (1, 2):
+        write = "curl -sf 'http://127.0.0.1:8086/write?db=db' --data-binary @-"
+        one.sh("influx1", f"seq -f 'm,n=%g v={value} 1' 200 | {write}; {FLUSH}")
+    return one, one.sh("influx1", "ls /var/lib/influxdb/data/db/autogen/*/*.tsm | tail -1")
+
+
+def add_to_unit(fleet, line):
+    directory = "/etc/systemd/system/influxdb.service.d"
+    content = shlex.quote(f"[Service]\n{line}")
+    fleet.sh("influx1", f"mkdir -p {directory}; echo {content} > {directory}/fault.conf; systemctl daemon-reload")
+
+
+def test_a_damaged_file_is_a_blocker_before_any_change(fleet):
+    one, file = with_corrections(fleet)
+    one.sh("influx1", f"printf XXXX | dd of={file} conv=notrunc")
+    before = one.effects("influx1")
+    run = one.run()
+    assert run.code != 0
+    assert [file in found["message"] for found in run.report["plan"]["findings"] if found["id"] == "data-damaged"] == [
+        True
+    ]
+    assert one.effects("influx1") == before
+
+
+@pytest.mark.sample
+def test_a_loss_stays_failed_until_the_snapshot_is_restored(fleet):
+    one, file = with_corrections(fleet)
+    add_to_unit(one, f'ExecStartPre=-/bin/sh -c "influxd version | grep -q v1.4 && rm {file}"')
+    run = one.run()
+    assert run.statuses() == {"influx1": "rollback_unverified"}, run.text
+    assert "200 values are changed" in run.report["verdict"]
+    assert (one.version("influx1"), total(one)) == ("1.3.9", 200)
+    assert "data-missing" in one.run(fleet_verify_level="metadata").report["verdict"]
+    restored = one.run(influxdb_rollback_data="snapshot", **ROLLBACK)
+    assert restored.code == 0, restored.text
+    assert "data.dbfleet-newer-1" in " ".join(restored.nodes["influx1"]["swap"]["notes"])
+    assert total(one) == 400
+
+
+def test_query_limits_and_deletes_stop_neither_upgrade_nor_rollback(fleet):
+    one, _file = with_corrections(fleet)
+    one.sh("influx1", f"echo INFLUXDB_COORDINATOR_MAX_SELECT_SERIES=100 >> /etc/default/influxdb; {RESTART}")
+    for number, (options, version) in enumerate([({}, "1.4.3"), (ROLLBACK, "1.3.9")], 1):
+        run = one.start(**options)
+        wait_until("the other version serves", lambda version=version: one.version("influx1") == version)
+        query(one, f"DROP SERIES WHERE n = '{number}'")
+        assert run.wait().code == 0, run.text
+        assert run.nodes["influx1"]["fingerprint"]["before"]["values"] == 201 - number
+
+
+@pytest.mark.parametrize("method", ["auto", "query"])
+def test_a_rollback_does_not_need_the_new_version(fleet, method):
+    one, _file = with_corrections(fleet)
+    assert one.run(influxdb_verify_method=method).code == 0
+    one.sh("influx1", "systemctl stop influxdb")
+    back = one.run(influxdb_verify_method=method, **ROLLBACK)
+    assert back.code == 0, back.text
+    assert (back.nodes["influx1"]["data"], total(one)) == ("same", 400)
+
+
+def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):
+    one, _file = with_corrections(fleet)
+    run = one.start()
+    wait_until("the swap has ended", lambda: task("influxdb", "Note how the change went") in run.text)
+    run.kill()
+    recovered = one.run(playbook="recover")
+    assert recovered.code == 0, recovered.text
+    assert recovered.nodes["influx1"]["fingerprint"]["sentence"] == "all 200 values in 1 shard verified"
+
+
+def test_a_data_directory_that_is_a_mount_point_is_copied(fleet):
+    one = fleet("--nodes", "1", "--data", "none")
+    one.sh("influx1", f"echo INFLUXDB_DATA_DIR=/dev/shm >> /etc/default/influxdb; chown influxdb: /dev/shm; {RESTART}")
+    query(one, "CREATE DATABASE db")
+    one.sh("influx1", f"influx -database db -execute 'INSERT m v=1 1'; {FLUSH}")
+    run = one.run()
+    assert run.code == 0, run.text
+    assert "snapshot-copy" in run.text
+    assert run.nodes["influx1"]["fingerprint"]["sentence"] == "all 1 value in 1 shard verified"
