@@ -71,7 +71,7 @@ FUNCTIONS = {
     ),
     "_node.changes": ("read_note",),
     "_node.checks": ("of_way_back",),
-    "_cloudant.copies": ("compared", "counted", "gone_back", "shares"),
+    "_cloudant.copies": ("compared", "counted", "gone_back", "without_baseline", "shares"),
     "_cloudant.local": (
         "cut_off",
         "erlang_names",

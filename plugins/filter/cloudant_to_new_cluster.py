@@ -40,6 +40,7 @@ FUNCTIONS = {
     "_cloudant.new_cluster": (
         "changed",
         "differing",
+        "final_comparison",
         "fingerprint",
         "copied",
         "lacking",

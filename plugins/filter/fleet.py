@@ -68,7 +68,7 @@ FUNCTIONS = {
     ),
     "_node.checks": ("speaking_against",),
     "_node.installation": ("of_installation",),
-    "_outcome": ("coverage", "objection"),
+    "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),
 }
 
 

@@ -10,10 +10,11 @@ A comparison record is the fact fleet_fingerprint, or the content of proved.json
     before, after     counts by name; "covered" of "buckets" says how much of the data was read
     differences       one sentence for each loss
     sentence          what was compared, and how much (optional, like all that follow)
-    method            how it was compared: snapshot, query, ...
+    method            how it was compared: snapshot, query, ...; at the level points, "counts" or none means that no value was read
     skipped           each thing that was not compared, and why
     notes             facts that are not losses, such as client activity
     partial_accepted  the user accepted a partial comparison by name
+    differences_accepted  the user accepted the differences by name
 """
 
 from __future__ import absolute_import, division, print_function
@@ -28,6 +29,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ACCEPT_PARTIAL = "verification-partial"
 
 _SHOWN = 3
+_COMPLETE_LEVELS = ("points", "documents", "copies", "members")
 
 
 def coverage(record):
@@ -40,6 +42,28 @@ def coverage(record):
     if gaps(record):
         return "partly"
     return "same" if record.get("before") and record.get("after") else "not_compared"
+
+
+def depth(record):
+    # type: (Mapping[str, Any]) -> str
+    """Return how deep a comparison looked: "content", "counts", or a lower level such as "series" or "metadata"."""
+    level = record.get("level") or ""
+    if level == "points" and (record.get("method") or "counts") == "counts":
+        return "counts"
+    return "content" if level in _COMPLETE_LEVELS else level
+
+
+def summary(record):
+    # type: (Optional[Mapping[str, Any]]) -> str
+    """Describe the result of a comparison in a few words."""
+    result = coverage(record)
+    if not record or result == "not_compared":
+        return "not compared"
+    if result == "same" and depth(record) == "counts":
+        return "counts match (values not compared)"
+    text = {"same": "the same", "partly": "partly compared", "differs": "differs"}[result]
+    accepted = ", accepted" if result != "same" and not objection(record) else ""
+    return text + (" (%s)" % record["level"] if record.get("level") else "") + accepted
 
 
 def gaps(record):
@@ -62,9 +86,9 @@ def objection(record, accept=()):
     result = coverage(record)
     if result == "not_compared":
         return "The data was not compared."
-    if result == "differs":
+    if result == "differs" and not record.get("differences_accepted"):
         return "The data comparison found differences: %s." % _first(record["differences"])
-    if result == "same" or record.get("partial_accepted") or ACCEPT_PARTIAL in _ids(accept):
+    if not gaps(record) or record.get("partial_accepted") or ACCEPT_PARTIAL in accepted_ids(accept):
         return ""
     return (
         "The data was only partly compared. Not compared: %s. What to do: fix the cause and run again, or add %s to fleet_accept."
@@ -87,9 +111,10 @@ def _is_number(value):
     return isinstance(value, (int, float)) and not isinstance(value, bool)
 
 
-def _ids(accept):
+def accepted_ids(accept):
     # type: (Any) -> List[str]
-    return [name.strip() for name in accept.split(",")] if hasattr(accept, "split") else list(accept or ())
+    """Return the ids in fleet_accept, which -e on the command line passes as one string."""
+    return [name.strip() for name in accept.split(",") if name.strip()] if hasattr(accept, "split") else list(accept or ())
 
 
 def _first(items):

@@ -36,6 +36,8 @@ options:
       - C(role) (string) is the role that takes the node, where detection knows better than the version; by default the path decides.
       - C(arch) and C(package_manager) (strings) are compared with the package. The latter is C(dpkg) or C(rpm).
       - C(disk) is a dictionary with C(state_dir_free) and C(needed), in bytes.
+      - C(snapshot_bytes) is the disk space that a snapshot of the node's data may pin. The plan's node repeats it.
+      - C(rollback_removed) says that the backup of the last upgrade was removed. A rollback then gets the error C(rollback-removed).
       - C(findings) is a list of dictionaries with C(id), C(severity) (C(error), C(blocker), C(warning) or C(info)), C(message)
         and C(remedy).
       - C(unfinished) and C(last) are the changes of the node that can be undone, the one that did not end and the last one that did,

@@ -51,13 +51,18 @@ options:
       - C(name), C(cluster), C(from), C(to) (strings).
       - C(outcome) is a dictionary with C(status), C(phase), C(reason) (strings), C(downtime) and C(upgrade_seconds) (seconds).
         C(status) is one of C(done), C(nothing), C(later), C(held), C(refused), C(rolled_back), C(rollback_failed), C(failed),
-        C(unreachable) and C(unknown). C(nothing) counts only if C(phase) is C(verify), or the timeline holds a verification that
+        C(unverified), C(rollback_unverified), C(unreachable) and C(unknown). C(done) counts only with a complete or accepted
+        C(fingerprint).
+        C(nothing) counts only if C(phase) is C(verify), or the timeline holds a verification that
         succeeded.
       - C(fingerprint) is a dictionary with C(level) (string), C(before) and C(after) (dictionaries of counts) and C(differences) (list of
-        sentences). Of the counts, C(covered) and C(buckets) tell how much of the data was compared.
+        sentences). Of the counts, C(covered) and C(buckets) tell how much of the data was compared. It may also have C(method)
+        and C(sentence) (strings), C(skipped) and C(notes) (lists of sentences), C(partial_accepted) and
+        C(differences_accepted) (booleans).
+      - C(upgrade_fingerprint) has the same form. It is the comparison that preceded an automatic rollback.
       - C(backup) is a dictionary with C(kind), C(path), C(bytes), C(files) (a number) and C(verified), a boolean or a list of
         sentences that
-        say how.
+        say how. Its C(snapshot) is a dictionary with C(path), C(mode) (C(link) or C(copy)) and C(bytes).
       - C(rollback_package) is a dictionary with C(path), C(version) and C(source) (C(given), C(cache) or C(rebuilt)).
       - C(config) is a dictionary with C(renamed), C(dropped), C(carried) (lists of texts, or of dictionaries as
         M(dbfleet.upgrade.influxdb_config) returns them) and C(diff) (a unified diff).

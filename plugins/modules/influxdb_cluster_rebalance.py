@@ -36,6 +36,12 @@ options:
     description: Remove copies too, where others have the same data.
     type: bool
     default: false
+  defer_removal:
+    description:
+      - With O(remove), keep moved and surplus replicas and list them in RV(deferred), so that the data can be compared first.
+      - Remove them afterwards with M(dbfleet.upgrade.influxdb_cluster_shard).
+    type: bool
+    default: false
   truncate:
     description:
       - Close the current shards where later ones would have more copies, or where a data node has no shard yet.
@@ -123,6 +129,12 @@ left:
   returned: success
   type: list
   elements: dict
+deferred:
+  description: The replicas that O(defer_removal) kept.
+  returned: success
+  type: list
+  elements: dict
+  sample: [{"shard": 51, "address": "data1.example.com:8088"}]
 without_room:
   description: The numbers of the shards that lack copies, and for which no data node has room.
   returned: success
@@ -160,6 +172,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SPEC = spec(
     remove={"type": "bool", "default": False},
+    defer_removal={"type": "bool", "default": False},
     truncate={"type": "bool", "default": True},
     delay={"type": "int", "default": 60},
     room={"type": "dict"},

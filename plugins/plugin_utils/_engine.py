@@ -11,7 +11,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import comparison, passes_gate
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
@@ -21,10 +24,6 @@ Facts = Mapping[str, Mapping[str, Any]]
 UNREACHABLE = "The connection was lost while the node was being upgraded; what was begun there goes on by itself."
 
 LOST = "the connection was lost while the node was looked at"
-
-PROVED = ("done", "nothing")
-"""The outcomes that are positive evidence: the node serves the target and holds what it held."""
-
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
 """What ansible-core 2.19 and newer put before the sentence that says what is wrong."""
@@ -186,11 +185,13 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
     return {
         # A path that moves data finds the release in the cluster that it moves to.
         "target_version": str(node.get("target_version") or facts["fleet_wish"]["target_version"]),
-        "accept": _listed(facts["fleet_wish"]["accept"]),
+        "accept": accepted_ids(facts["fleet_wish"]["accept"]),
         "package": node.get("package"),
         "role": facts.get("fleet_role") or "",
         "unfinished": kept.get("unfinished"),
         "last": kept.get("last"),
+        "rollback_removed": _rollback_removed(facts, node.get("version") or ""),
+        "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": facts.get("fleet_machine") or "",
@@ -207,9 +208,10 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def _listed(value: Any) -> list[Any]:
-    """Return a list; a text is one of names, as -e on the command line gives it."""
-    return [name.strip() for name in value.split(",") if name.strip()] if isinstance(value, str) else list(value)
+def _rollback_removed(facts: Mapping[str, Any], version: str) -> bool:
+    """Return whether the cleanup playbook removed the backup of the change that led to this version."""
+    removed = read_note(facts.get("fleet_cleanup_record") or {}).get("changes", ())
+    return any(change.count("-") == 2 and change.endswith(f"-{release_number(version)}") for change in removed)
 
 
 def role_of(seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]]) -> str:
@@ -330,9 +332,7 @@ def locked(hosts: Sequence[str], hostvars: Facts) -> list[str]:
 
 def held(entry: Mapping[str, Any], hostvars: Facts) -> dict[str, str]:
     """Return the outcome of a node of the plan that may not start, for an earlier one did not prove itself done; else nothing."""
-    behind = [
-        host for host in entry["after"] if (hostvars[host].get("fleet_outcome") or {}).get("status") not in PROVED
-    ]
+    behind = [host for host in entry["after"] if not passes_gate(hostvars[host])]
     why = f"Not started, because {', '.join(behind)} did not prove itself done."
     return {"status": "held", "phase": "gate", "reason": why} if behind else {}
 
@@ -364,7 +364,7 @@ def to_undo(plan_node: Mapping[str, Any]) -> dict[str, Any]:
 
 REPORTED = {
     "outcome": "fleet_outcome",
-    "fingerprint": "fleet_fingerprint",
+    "upgrade_fingerprint": "fleet_upgrade_fingerprint",
     "backup": "fleet_backup",
     "rollback_package": "fleet_rollback_staged",
     "config": "fleet_config",
@@ -384,6 +384,8 @@ def _report_node(host: str, facts: Mapping[str, Any], entry: Mapping[str, Any]) 
     node: dict[str, Any] = {"name": host}
     node.update({key: entry[key] for key in ("cluster", "wave", "from", "to") if key in entry})
     node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})
+    if facts.get("fleet_fingerprint"):
+        node["fingerprint"] = comparison(facts)
     if facts.get("fleet_entered") and "outcome" not in node:
         node["outcome"] = {
             "status": "unreachable",

@@ -413,3 +413,17 @@ def test_a_node_that_came_back_is_upgraded_again_with_what_was_set_since(three: 
     assert again.code == 0, again.text
     assert three.versions() == [NEW, OLD, OLD]
     assert three.couch("db1").get("_node", "_local", "_config", "chttpd", "max_dbs_open") == "321"
+
+
+def test_failed_comparison_stays_failed_until_it_is_accepted(one: Cluster) -> None:
+    one.couch("db1").put("audited")
+    assert one.run().code == 0
+    one.couch("db1").put("audited", "_security", body={"members": {"names": ["newcomer"]}})
+    back = one.run(playbook="rollback", fleet_hosts="db1")
+    assert back.statuses() == {"db1": "rollback_unverified"}, back.text
+    assert f"rolled back to {OLD} and serves, but its data differs" in back.report["verdict"]
+    assert one.run(playbook="recover").statuses() == {"db1": "rollback_unverified"}
+    accepted = one.run(playbook="recover", fleet_accept=["security-changed"])
+    assert accepted.code == 0, accepted.text
+    assert "the data differs, which was accepted" in accepted.report["verdict"]
+    assert (one.up(), one.left_behind()) == ([OK], "")

@@ -42,11 +42,13 @@ class Placement(object):
     """Plans step by step, and knows what each data node will hold then.
 
     shards are those that can be read, as influxdb_cluster_info returns them. data_nodes are the addresses of all data nodes. room has the
-    bytes that may still be filled on each of them, and is empty where nobody knows.
+    bytes that may still be filled on each of them, and is empty where nobody knows. deferred has the (shard id, address) of replicas that
+    await removal; they must not be overwritten.
     """
 
-    def __init__(self, shards, data_nodes, room, now):
-        # type: (List[Found], List[str], Dict[str, int], str) -> None
+    def __init__(self, shards, data_nodes, room, now, deferred=()):
+        # type: (List[Found], List[str], Dict[str, int], str, Any) -> None
+        self._deferred = set(deferred)
         self.steps = []  # type: List[Found]
         self.without_room = []  # type: List[Found]
         self.held = dict.fromkeys(data_nodes, 0)  # type: Dict[str, int]
@@ -121,7 +123,8 @@ class Placement(object):
         # type: (str, Found) -> bool
         """Say whether a data node lacks a shard, and has room for it."""
         size = readable(shard)[0]["size"]
-        return node not in self._owners[shard["id"]] and size <= self._room.get(node, size)
+        has_it = node in self._owners[shard["id"]] or (shard["id"], node) in self._deferred
+        return not has_it and size <= self._room.get(node, size)
 
     def _plan(self, action, shard, copy, node):
         # type: (str, Found, Found, Optional[str]) -> None

@@ -70,6 +70,8 @@ class Rebalance(object):
         self._bytes = {"done": 0, "left": 0}
         self._vain = Counter()  # type: Counter[int]
         self._room = dict(params["room"] or {})
+        # Replicas that the caller removes after its comparison: (shard id, address).
+        self._deferred = []  # type: List[Tuple[int, str]]
 
     def run(self, check_mode):
         # type: (bool) -> Found
@@ -94,6 +96,7 @@ class Rebalance(object):
             "truncated": truncated,
             "plan": [_shown(step) for step in plan],
             "left": [_shown(step) for step in placement.steps],
+            "deferred": [{"shard": shard, "address": address} for shard, address in self._deferred],
             "without_room": [shard["id"] for shard in placement.without_room],
             "unread": _unread(cluster["shards"]),
             "data_nodes": placement.held,
@@ -134,13 +137,19 @@ class Rebalance(object):
         unknown = [node for node in data_nodes if self._room and node not in self._room]
         if unknown:
             raise FleetError("room lacks {0}".format(some(unknown)), "all data nodes, or none", "add them", reason="room")
-        placement = Placement([shard for shard in _own(cluster) if readable(shard)], data_nodes, self._room, self._now())
+        shards = [self._without_deferred(shard) for shard in _own(cluster)]
+        placement = Placement([shard for shard in shards if readable(shard)], data_nodes, self._room, self._now(), self._deferred)
         placement.complete()
         if self._params["remove"]:
             placement.even_out()
         sizes = [step["source"]["size"] for step in placement.steps if step["destination"]]
         self._shards["left"], self._bytes["left"] = len(sizes), sum(sizes)
         return placement
+
+    def _without_deferred(self, shard):
+        # type: (Found) -> Found
+        """Return the shard as it will be once the deferred replicas are removed."""
+        return dict(shard, owners=[owner for owner in shard["owners"] if (shard["id"], owner["address"]) not in self._deferred])
 
     def _ready(self, placement):
         # type: (Placement) -> List[Found]
@@ -166,7 +175,10 @@ class Rebalance(object):
             elif step["action"] == MOVE:
                 removals.append(step)
         for step in removals:
-            self._remove(leader, shards[step["shard"]["id"]], step["source"]["address"])
+            if self._params.get("defer_removal"):
+                self._deferred.append((step["shard"]["id"], step["source"]["address"]))
+            else:
+                self._remove(leader, shards[step["shard"]["id"]], step["source"]["address"])
         if errors:
             raise errors[0]
 

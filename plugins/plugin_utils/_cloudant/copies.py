@@ -56,6 +56,11 @@ def _gone_back(was: Recording, now: Recording | None) -> str:
     return ""
 
 
+def without_baseline(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
+    """List the unreplicated shards that cannot be compared because no baseline was recorded."""
+    return [] if before else [f"{shard}: the server was down when its baseline was due" for shard in _shards(after)]
+
+
 def counted(result: Mapping[str, Any]) -> dict[str, int]:
     """Return how much a recording of cloudant_copies_info holds."""
     shards = _shards(result)

@@ -365,7 +365,16 @@ def fingerprint(former: Facts, result: Facts, accept: Sequence[str]) -> dict[str
         "before": {"databases": len(numbers), "documents": before},
         "after": {"databases": len(numbers), "documents": after},
         "differences": differing(result, accept),
+        "method": "revisions",
+        "sentence": f"compared the revisions of {numbered(before, 'document')} in {numbered(len(numbers), 'database')},"
+        " and the content of a sample",
     }
+
+
+def final_comparison(compared: Facts, databases: Sequence[str]) -> dict[str, Any]:
+    """Return the comparison record that decides whether the migration may finish; databases are all that are to be migrated."""
+    skipped = [f"database {name}, created after the last comparison" for name in databases if name not in compared]
+    return {**fingerprint(compared, {"databases": {}}, ()), "skipped": skipped}
 
 
 def note(seen: Facts, compared: Facts, state: str) -> dict[str, Any]:

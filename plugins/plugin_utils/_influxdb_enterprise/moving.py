@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import compared
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA, host_of, member_in
@@ -225,8 +226,9 @@ def sent(transfer: Facts) -> str:
 def compared_with(before: Facts, results: Sequence[Facts]) -> dict[str, Any]:
     """Return what the report says about the data. before is the fingerprint of the server, results are those of each data node."""
     found = [compared(before, result) for result in results]
-    worst = next((one for one in found if one["differences"]), found[0])
-    return {**worst, "differences": differences(results)}
+    worst = max(found, key=lambda one: (bool(one["differences"]), bool(gaps(one))))
+    skipped = list(dict.fromkeys(gap for one in found for gap in gaps(one)))
+    return {**worst, "differences": differences(results), "skipped": skipped}
 
 
 def differences(results: Sequence[Facts]) -> list[str]:

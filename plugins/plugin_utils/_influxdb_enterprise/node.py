@@ -225,6 +225,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str
         "package_manager": node["package"]["manager"] or "",
         "package": package_facts(package),
         "cluster": cluster,
+        "compared_with_cluster": node["kind"] == DATA,
         "rank": -1 if node["resume"] else (turn if direction == "upgrade" else 2 - turn) * RANKS + rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
         "disk_needed": needed,

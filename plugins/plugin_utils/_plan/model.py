@@ -209,6 +209,8 @@ class Node:
     role: str
     disk_free: int
     disk_needed: int
+    snapshot_bytes: int
+    rollback_removed: bool
     findings: tuple[Finding, ...]
     unfinished: Change | None
     last: Change | None
@@ -244,6 +246,8 @@ def read_node(entry: Any) -> Node:
         role=data.text("role"),
         disk_free=disk.number("state_dir_free") if disk else 0,
         disk_needed=disk.number("needed") if disk else 0,
+        snapshot_bytes=data.number("snapshot_bytes"),
+        rollback_removed=data.flag("rollback_removed", False),
         findings=tuple(settle(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
@@ -304,6 +308,7 @@ class PlannedNode:
     one_way: bool = False
     moves: bool = False
     disk_needed: int = 0
+    snapshot_bytes: int = 0
     backup_id: str = ""
     package: Package | None = None
 
@@ -337,6 +342,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         one_way=data.flag("one_way"),
         moves=data.flag("moves", False),
         disk_needed=data.number("disk_needed"),
+        snapshot_bytes=data.number("snapshot_bytes"),
         backup_id=data.text("backup_id"),
         package=read_package_facts(data.part("package")),
     )

@@ -19,6 +19,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
     GO,
@@ -43,8 +44,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
-# What this module itself can find; naming one of these in fleet_accept is never a mistake.
-_OWN_BLOCKERS = ("node-unreachable", "one-way")
+# What this module itself can find, and what only shows after the plan; naming one of these in fleet_accept is never a mistake.
+_OWN_BLOCKERS = ("node-unreachable", "one-way", ACCEPT_PARTIAL, "security-changed")
 _PACKAGE_MANAGERS = ("dpkg", "rpm")
 # How uname and rpm name what dpkg names otherwise.
 _ARCHITECTURES = {
@@ -68,6 +69,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
     own = [judgement[0] for judgement in judged]
     if wanted.direction == ROLLBACK:
         own = _one_release_back(own, found, wanted)
+        own, removed = _without_backup(own, found)
+        findings += removed
     whole = _at_once(own, wanted, paths)
     complete, missing = _with_whole_clusters(own, whole)
     findings += missing
@@ -192,13 +195,41 @@ def _back(node: Node, options: Options) -> PlannedNode:
 
 def _one_release_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
     """Leave a node where it runs what others of its cluster go back to, as after an upgrade that did not get to all of them."""
-    reached = {(node.cluster, number(node.to_version)) for node in planned if node.state == UPGRADE}
+    reached = _rollback_targets(planned)
     reason = "It runs what others of its cluster go back to"
     return [
         _planned(node, options, NOTHING, reason)
         if plan.state == UPGRADE and not node.unfinished and (node.cluster, number(node.version)) in reached
         else plan
         for plan, node in zip(planned, nodes, strict=True)
+    ]
+
+
+def _rollback_targets(planned: Sequence[PlannedNode]) -> set[tuple[str, str]]:
+    return {(node.cluster, number(node.to_version)) for node in planned if node.state == UPGRADE}
+
+
+def _without_backup(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse the nodes that would roll back if the cleanup playbook had not removed their backup."""
+    reached = _rollback_targets(planned)
+    found = [
+        Finding(
+            node.name,
+            "rollback-removed",
+            "error",
+            f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
+            "Stay on this version, or restore the node from your own backup",
+        )
+        for plan, node in zip(planned, nodes, strict=True)
+        if plan.state == NOTHING and node.rollback_removed and (node.cluster, number(node.version)) not in reached
+    ]
+    return _refuse(planned, found), found
+
+
+def _refuse(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[PlannedNode]:
+    reasons = {finding.node: finding.message for finding in findings}
+    return [
+        replace(node, state=REFUSED, reason=reasons[node.name]) if node.name in reasons else node for node in planned
     ]
 
 
@@ -240,6 +271,7 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
         one_way=bool(path.one_way),
         moves=bool(path.to_product),
         disk_needed=node.disk_needed,
+        snapshot_bytes=node.snapshot_bytes,
         backup_id=f"{path.id}-{number(node.version)}-{number(node.target_version)}",
         package=node.package,
     )
@@ -342,10 +374,7 @@ def _with_whole_clusters(
         for node in planned
         if node.state == UPGRADE and away.get(node.cluster)
     ]
-    reasons = {finding.node: finding.message for finding in found}
-    return [
-        replace(node, state=REFUSED, reason=reasons[node.name]) if node.name in reasons else node for node in planned
-    ], found
+    return _refuse(planned, found), found
 
 
 def _queue(
@@ -483,8 +512,11 @@ def _fate(upgrades: Sequence[PlannedNode], options: Options) -> str:
 
 
 def releases(nodes: Iterable[PlannedNode]) -> str:
-    """Return the releases that nodes go to, once each, in the nodes' order: "1.4.3", "1.4.3 or 3.3.3"."""
-    return " or ".join(dict.fromkeys(node.to_version or "?" for node in nodes))
+    """Return the target versions of nodes: "1.4.3", or "1.4.3 (2 nodes) and 3.3.3 (1 node)"."""
+    targets = Counter(node.to_version or "?" for node in nodes)
+    if len(targets) == 1:
+        return next(iter(targets))
+    return " and ".join(f"{version} ({_count(count, 'node')})" for version, count in targets.items())
 
 
 def names(found: Iterable[str]) -> str:

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     PlannedNode,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import releases
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import snapshot_space
 
 WIDTH = 110
 BACK = "go back"
@@ -38,6 +39,9 @@ _SEVERITY_TITLES = {
 def table(plan: Plan) -> str:
     """Return the plan as text: a row for each node, then the findings by severity, the notes and the verdict."""
     lines = [_title(plan), "", *_nodes(plan.nodes, "upgrade" if plan.direction == FORWARD else BACK)]
+    space = snapshot_space({node.name: node.snapshot_bytes for node in plan.nodes})
+    if space:
+        lines += ["", *_wrapped(f"Snapshot space: {space}.", "", "  ")]
     for severity in SEVERITIES:
         lines += _findings(severity, [finding for finding in plan.findings if finding.severity == severity])
     if plan.notes:
@@ -48,10 +52,12 @@ def table(plan: Plan) -> str:
 
 
 def _title(plan: Plan) -> str:
-    back = "recovery" if any(node.one_way for node in plan.nodes) else "way back"
+    back = "recovery" if any(node.one_way for node in plan.nodes) else "rollback"
     forth = "move" if any(node.moves for node in plan.nodes) else "upgrade"
     what = forth if plan.direction == FORWARD else back
-    target = f" to {releases(plan.nodes)}" if plan.nodes else ""
+    # In a rollback, a node with nothing to undo has its current version as its target.
+    targeted = [node for node in plan.nodes if plan.direction == FORWARD or node.backup_id]
+    target = f" to {releases(targeted)}" if targeted else ""
     found = [node.package for node in plan.nodes if node.package]
     packages = dict.fromkeys(f"{one.name} {one.version}".rstrip() for one in found)
     given = f", package {' and '.join(packages)}" if packages else ""

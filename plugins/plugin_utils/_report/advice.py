@@ -9,6 +9,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
@@ -16,7 +17,7 @@ AGAIN = "Run the same playbook again: it looks at every node afresh and goes on 
 
 # For an upgrade, and for a way back.
 _NOTHING_LEFT = (
-    "Nothing. Keep the backups until you are sure that you need no way back.",
+    "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup.",
     "Nothing. The copies stay on the nodes, and the same upgrade can be run again.",
 )
 
@@ -140,7 +141,29 @@ def _rolled_back(node: Facts, scene: _Scene) -> list[str]:
     return [f"It serves {node['from'] or 'its old release'} again, so there is no hurry. Mend the cause.", AGAIN]
 
 
+def _unverified(node: Facts, scene: _Scene) -> list[str]:
+    if node["data"] == "differs":
+        return [
+            "The node serves, but its data differs. Review the differences in its details.",
+            _kept(node, scene),
+            AGAIN,
+        ]
+    if node["data"] == "partly":
+        return [
+            "The node serves, and the comparison found no difference, but it did not cover all data.",
+            f"Fix what its details list as not compared, or add {ACCEPT_PARTIAL} to fleet_accept.",
+            AGAIN,
+        ]
+    return ["The node serves, but its data was not compared. Keep its backup.", AGAIN]
+
+
 def _rollback_failed(node: Facts, scene: _Scene) -> list[str]:
+    if (node["swap"] or {}).get("outcome") == "restored":
+        return [
+            "The old version was restored and started, but a later step failed. Check first whether the node serves clients.",
+            _kept(node, scene),
+            AGAIN,
+        ]
     return [
         "See to this node first: assume that it does not serve. The swap's own record is swap.log in the state folder on the node.",
         _kept(node, scene),
@@ -186,6 +209,8 @@ _STEPS: dict[str, Callable[[Facts, _Scene], list[str]]] = {
     "failed": _failed,
     "unreachable": _lost,
     "unknown": _lost,
+    "rollback_unverified": _unverified,
+    "unverified": _unverified,
     "rolled_back": _rolled_back,
     "refused": _refused,
     "held": _held,

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -38,6 +39,8 @@ _ICONS = {
     "held": "held",
     "refused": "stop",
     "rolled_back": "back",
+    "rollback_unverified": "back",
+    "unverified": "ask",
     "unreachable": "ask",
     "unknown": "ask",
     "failed": "bad",
@@ -161,7 +164,9 @@ def _tiles_of_plan(plan: Facts) -> list[Facts]:
 
 def _tiles_of_upgrade(report: Facts) -> list[Facts]:
     totals, fate = report["totals"], "taken back" if goes_back(report["plan"]) else "upgraded"
+    unverified = "rollback_unverified" if goes_back(report["plan"]) else "unverified"
     done = [node for node in report["nodes"] if node["status"] == "done"]
+    changed = [node for node in report["nodes"] if node["status"] in ("done", unverified)]
     down = [node for node in report["nodes"] if node["downtime"] is not None]
     longest = max(down, key=lambda node: float(node["downtime"]), default=None)
     waves = len(report["plan"]["waves"]) if report["plan"] else 0
@@ -177,19 +182,17 @@ def _tiles_of_upgrade(report: Facts) -> list[Facts]:
             "note": longest["name"] if longest else "no node was stopped",
         },
         {
-            "term": "Data proved the same",
-            "value": f"{sum(map(is_whole, done))} of {len(done)}",
-            "note": _data_note(done, fate),
+            "term": "Data fully verified",
+            "value": f"{sum(map(is_whole, done))} of {len(changed)}",
+            "note": _data_note(changed, fate),
         },
     ]
 
 
 def _data_note(done: Sequence[Facts], fate: str) -> str:
-    silent = sum(node["data"] == "not_compared" for node in done)
-    partly = len(done) - sum(map(is_whole, done)) - silent
-    parts = [f"{words.amount(silent, 'node')} not compared"] if silent else []
-    parts += [f"{words.amount(partly, 'node')} compared in part"] if partly else []
-    return ", ".join(parts) or (f"nodes {fate}" if done else f"no node was {fate}")
+    results = Counter(words.data(node) for node in done if not is_whole(node))
+    parts = [f"{words.amount(number, 'node')}: {result}" for result, number in results.items()]
+    return "; ".join(parts) or (f"nodes {fate}" if done else f"no node was {fate}")
 
 
 def _marks(nodes: Sequence[Facts]) -> list[tuple[str, str]]:
@@ -251,7 +254,7 @@ def _summary(node: Facts) -> str:
     if node["downtime"] is not None:
         parts.append(f"{words.seconds(node['downtime'])} down")
     if node["data"] != "not_compared":
-        parts.append(f"data {words.DATA_WORDS[node['data']]}")
+        parts.append(f"data {words.data(node)}")
     return " · ".join(part for part in parts if part)
 
 
@@ -331,6 +334,7 @@ _FILTERS: dict[str, Any] = {
     "brief": _brief,
     "clock": words.clock,
     "compared": words.compared,
+    "comparison": words.comparison,
     "data": words.data,
     "diff_lines": _diff_lines,
     "has_window": lambda node: bool(outages(node)),
@@ -339,10 +343,12 @@ _FILTERS: dict[str, Any] = {
     "names": words.names,
     "packages": words.packages,
     "phase_tone": _PHASE_TONES.get,
+    "planned_snapshots": words.planned_snapshots,
     "release": _release,
     "seconds": words.seconds,
     "severity_tone": lambda severity: _SEVERITY_TONES.get(severity, "wait"),
     "size": words.size,
+    "snapshot": words.snapshot,
     "source": lambda source: _SOURCES.get(source, source),
     "spaced": lambda name: name.replace("_", " "),
     "status": words.STATUS_WORDS.get,

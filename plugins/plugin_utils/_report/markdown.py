@@ -115,7 +115,7 @@ def _evidence(node: Facts) -> Iterator[str]:
             [escaped(what), escaped(before), escaped(after)] for what, before, after, _equal in words.compared(node)
         ]
         yield table(["Data", "Before", "After"], rows)
-        yield _list("Differences", node["fingerprint"]["differences"])
+    yield from (_list(title, lines) for title, lines in words.comparison(node))
     if node["timeline"]:
         phases = [
             (entry["phase"] or "phase", entry["status"], words.took(entry), entry["detail"] or "")
@@ -154,6 +154,8 @@ def _backup(node: Facts) -> str:
     if backup:
         proof = "; ".join(backup["verified"]) or "NOT verified"
         parts.append(f"Backup: {code(backup['path'] or '?')}, {words.size(backup['bytes'])}, {escaped(proof)}.")
+    if backup and backup["snapshot"]:
+        parts.append(f"Snapshot: {code(backup['snapshot']['path'] or '?')}, {words.snapshot(backup['snapshot'])}.")
     if package:
         parts.append(f"Old package: {code(package['path'] or '?')}.")
     if node["one_way"]:
@@ -194,6 +196,8 @@ def _target(plan: Facts) -> str:
     facts = [f"Target: {escaped(words.targets(plan))}"] if words.targets(plan) else []
     for package in words.packages(plan):
         facts.append(f"Package: {escaped(package['said'])} for {escaped(words.names(package['nodes']))}")
+    if words.planned_snapshots(plan):
+        facts.append(f"Snapshot space: {escaped(words.planned_snapshots(plan))}")
     return "\n".join(f"- {fact}" for fact in facts)
 
 

@@ -12,12 +12,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import shape
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.advice import advice
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts, plain, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
     STATUSES,
-    data_verdict,
     is_dry,
     judge,
     last_phase,
@@ -28,7 +28,16 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict im
 SCHEMA = 1
 
 # What is reported of a node as it was given.
-_EVIDENCE = ("outcome", "fingerprint", "backup", "rollback_package", "config", "swap", "timeline")
+_EVIDENCE = (
+    "outcome",
+    "fingerprint",
+    "upgrade_fingerprint",
+    "backup",
+    "rollback_package",
+    "config",
+    "swap",
+    "timeline",
+)
 
 
 def build(run: Any, plan: Any, nodes: Any) -> Facts:
@@ -105,7 +114,7 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> Facts:
         "phase": outcome.get("phase") or (last_phase(node) if status in ("failed", "unknown") else None),
         "reason": reason,
         "downtime": downtime if downtime is not None else swap.get("downtime"),
-        "data": data_verdict(node),
+        "data": coverage(node["fingerprint"]),
         **{key: node[key] for key in _EVIDENCE},
         "findings": _findings(node, plan),
     }

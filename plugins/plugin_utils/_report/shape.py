@@ -134,8 +134,27 @@ def rows(reader: Reader) -> Reader:
 
 
 _finding = {"id": text, "severity": text, "message": text, "remedy": text, "accepted": flag}
-_fingerprint = {"level": text, "before": counts, "after": counts, "differences": texts}
-_backup = {"kind": text, "path": text, "bytes": whole, "files": whole, "verified": checks}
+_fingerprint = {
+    "level": text,
+    "before": counts,
+    "after": counts,
+    "differences": texts,
+    "method": text,
+    "sentence": text,
+    "skipped": texts,
+    "notes": texts,
+    "partial_accepted": flag,
+    "differences_accepted": flag,
+}
+_snapshot = {"path": text, "mode": text, "bytes": whole}
+_backup = {
+    "kind": text,
+    "path": text,
+    "bytes": whole,
+    "files": whole,
+    "verified": checks,
+    "snapshot": record(_snapshot),
+}
 _config = {
     "renamed": rows(setting),
     "dropped": rows(setting),
@@ -164,6 +183,7 @@ _plan_node = {
     "moves": flag,
     "after": text,
     "disk_needed": whole,
+    "snapshot_bytes": whole,
     "backup_id": text,
     "package": record(_package),
 }
@@ -205,6 +225,7 @@ read_nodes = rows(
             "to": text,
             "outcome": record(_outcome),
             "fingerprint": record(_fingerprint),
+            "upgrade_fingerprint": record(_fingerprint),
             "backup": record(_backup),
             "rollback_package": record({"path": text, "source": text, "version": text}),
             "config": record(_config),

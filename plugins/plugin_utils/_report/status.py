@@ -6,16 +6,24 @@
 
 from __future__ import annotations
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, depth, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
 GOOD = ("done", "nothing")
 WAITING = ("planned", "later", "waiting")
 # The worst first: the order in which a report shows nodes.
-BAD = ("rollback_failed", "failed", "unreachable", "unknown", "rolled_back", "refused", "held")
+BAD = (
+    "rollback_failed",
+    "failed",
+    "unreachable",
+    "unknown",
+    "rollback_unverified",
+    "unverified",
+    "rolled_back",
+    "refused",
+    "held",
+)
 STATUSES = (*BAD, *WAITING, *GOOD)
-
-# The levels of a fingerprint that look at the whole of the data.
-_WHOLE = ("points", "documents", "copies", "members")
 
 # A phase from which on a node is no longer what it was.
 _CHANGING = ("upgrade", "verify", "rollback")
@@ -68,17 +76,39 @@ def judge(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[s
         return _unreported(node, planned, plan, dry)
     if status not in STATUSES:
         return "unknown", f"The outcome '{status}' is none that this report knows"
-    doubt = _doubt(node, status, dry)
+    doubt = (
+        _against_comparison(node, status, plan) or _doubt(node, status, dry) or _uncompared(node, status, planned, plan)
+    )
     return doubt or (status, reason or planned.get("reason"))
+
+
+def _against_comparison(node: Facts, status: str, plan: Facts | None) -> tuple[str, str] | None:
+    """Overrule a good outcome whose comparison is partial or differs. In a cluster, the comparison arrives after the outcome."""
+    record = node["fingerprint"]
+    if status not in (*GOOD, "waiting") or coverage(record) == "not_compared" or not objection(record):
+        return None
+    if status == "done" and goes_back(plan):
+        return "rollback_unverified", objection(record)
+    if record["differences"] and not record["differences_accepted"]:
+        return "failed", f"The data is not what it was before: {record['differences'][0]}"
+    return "unverified", objection(record)
+
+
+def _uncompared(node: Facts, status: str, planned: Facts, plan: Facts | None) -> tuple[str, str] | None:
+    """Overrule "done" for a node that was changed and never compared."""
+    if status != "done" or coverage(node["fingerprint"]) != "not_compared":
+        return None
+    peers = [row for row in (plan["nodes"] if plan else []) if row["cluster"] == planned.get("cluster")]
+    if any(row["state"] == "later" for row in peers):
+        return "waiting", "The data is compared after the last node of the cluster, and the run paused before that node"
+    hint = " A cluster's data is compared once all of its nodes run the same version." if len(peers) > 1 else ""
+    return "rollback_unverified" if goes_back(plan) else "unverified", objection(node["fingerprint"]) + hint
 
 
 def _doubt(node: Facts, status: str, dry: bool) -> tuple[str, str] | None:
     """Return what a good outcome has to become when the node's own evidence does not bear it out."""
     if status not in GOOD:
         return None
-    differences = (node["fingerprint"] or {}).get("differences")
-    if differences:
-        return "failed", f"The data is not what it was before: {differences[0]}"
     for phase, said in (("verify", "verification"), ("rollback", "rollback")):
         last = _last(node, phase)
         if last and last["status"] != "ok":
@@ -124,24 +154,6 @@ def _unreported(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> t
     return "unknown", seen
 
 
-def data_verdict(node: Facts) -> str:
-    """Return what the comparison of the fingerprints proves: same, partly, differs or not_compared."""
-    fingerprint = node["fingerprint"]
-    if fingerprint and fingerprint["differences"]:
-        return "differs"
-    if not fingerprint or not fingerprint["before"] or not fingerprint["after"]:
-        return "not_compared"
-    return "same" if _covers_all(fingerprint["before"]) and _covers_all(fingerprint["after"]) else "partly"
-
-
 def is_whole(node: Facts) -> bool:
-    """Say whether all of a node's data, and not a part or its metadata only, is proved to be what it was."""
-    return node["data"] == "same" and node["fingerprint"]["level"] in _WHOLE
-
-
-def _covers_all(summary: Facts) -> bool:
-    """Read how much of the data was counted: "covered" of the "buckets" there are; absent means all."""
-    covered, buckets = summary.get("covered", True), summary.get("buckets")
-    if isinstance(covered, (bool, str)):
-        return str(covered).lower() in ("true", "yes", "all")
-    return covered >= (buckets if isinstance(buckets, (int, float)) else 1)
+    """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
+    return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")

@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import depth
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
@@ -19,13 +21,12 @@ _BAD_NEWS = {
     "failed": ("failed", "failed"),
     "unreachable": ("could not be reached", "could not be reached"),
     "unknown": ("is in a state that is not known", "are in a state that is not known"),
+    "rollback_unverified": ("was rolled back and serves", "were rolled back and serve"),
+    "unverified": ("serves", "serve"),
     "rolled_back": ("was rolled back and serves", "were rolled back and serve"),
     "refused": ("was refused", "were refused"),
     "held": ("was held back", "were held back"),
 }
-
-# The levels of a fingerprint that prove a part of the data as a whole.
-_LOWER = ("series", "metadata")
 
 # What can be proved of nodes, the most first: said of one node and of several, or about their data.
 _PROVED = {
@@ -33,11 +34,17 @@ _PROVED = {
     "answers": ("answers", "answer"),
 }
 _PROVED_OF_DATA = {
-    "part": "what was compared of the data is what it was before",
+    "counts": "the number of values is what it was before (the values themselves were not compared)",
+    "servers": "the backend servers are up as before",
+    "other": "the comparison found no difference",
+    "partly": "the data was only partly compared, which was accepted",
+    "differs": "the data differs, which was accepted",
     "series": "metadata and series are what they were before (points were not compared)",
     "metadata": "the metadata is what it was before (points were not compared)",
-    "silent": "the data was not compared",
 }
+_UNVERIFIED = {"differs": "differs", "partly": "was only partly compared", "not_compared": "was not compared"}
+# The verdict has just said this.
+_PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
 
 
 def is_ok(plan: Facts | None, nodes: Nodes) -> bool:
@@ -124,8 +131,9 @@ def _done(done: Nodes, nodes: Nodes, back: bool) -> str:
 
 
 def _moved(done: Nodes) -> str:
-    what = "All data" if all(map(status.is_whole, done)) else "What was compared of the data"
-    return f"{what} of {_some(done)} is in {words.releases(done)}"
+    if all(map(status.is_whole, done)):
+        return f"All data of {_some(done)} is in {words.releases(done)}"
+    return f"{_some(done)} {_verb(done, 'was', 'were')} migrated to {words.releases(done)}{_proof(done)}"
 
 
 def _only_there(there: Nodes, nodes: Nodes, back: bool) -> str:
@@ -164,11 +172,11 @@ def _clause(claim: str, group: Nodes) -> str:
 def _claim(node: Facts) -> str:
     """Return what a node's evidence proves, as a key of the sentences above."""
     if node["data"] == "not_compared":
-        return "answers" if node["status"] == "nothing" else "silent"
+        return "answers"
     if status.is_whole(node):
         return "whole"
-    level = str(node["fingerprint"]["level"])
-    return level if node["data"] == "same" and level in _LOWER else "part"
+    claim = depth(node["fingerprint"]) if node["data"] == "same" else str(node["data"])
+    return claim if claim in _PROVED_OF_DATA else "other"
 
 
 def _dry(run: Facts, nodes: Nodes, back: bool) -> str:
@@ -197,6 +205,8 @@ def _so_far(nodes: Nodes, back: bool) -> str:
     """Return how many nodes are where they should be, to begin a sentence about those that are not."""
     done, there, later = _with(nodes, "done"), _with(nodes, "nothing"), _with(nodes, "later")
     what = "taken back" if back else "moved" if any(node["moves"] for node in nodes) else "upgraded"
+    if _with(nodes, "unverified", "rollback_unverified"):
+        what += " and verified"
     parts = [f"{len(done)} of {words.amount(len(nodes), 'node')} {what}"]
     if there:
         was = _verb(there, "was there already", "were there already")
@@ -215,7 +225,7 @@ def _bad(nodes: Nodes, back: bool, start: str) -> str:
     if len(culprits) > 1:
         return "; ".join([start, *(_news(group, back) for group in groups)]) + "."
     held = _with(nodes, "held") if culprits[0]["status"] != "held" else []
-    start = f"{start}; {_news(culprits, back)}{_because(culprits[0]['reason'])}"
+    start = f"{start}; {_news(culprits, back)}{_because(_PARTIAL_PREFIX.sub('', culprits[0]['reason'] or ''))}"
     return f"{start} {_news(held, back)}." if held else start
 
 
@@ -225,8 +235,11 @@ def _news(group: Nodes, back: bool) -> str:
     said = _verb(group, *_BAD_NEWS[node["status"]])
     if back and node["status"] == "rollback_failed":
         said = "could not be recovered" if any(node["one_way"] for node in group) else "could not be taken back"
-    if len(group) == 1 and node["status"] == "rolled_back" and node["from"]:
-        said = f"was rolled back to {node['from']} and serves"
+    if len(group) == 1 and node["status"] in ("rolled_back", "rollback_unverified") and node["from"]:
+        said = f"was rolled back to {node['to' if back else 'from']} and serves"
+    if node["status"] in ("unverified", "rollback_unverified"):
+        results = dict.fromkeys(_UNVERIFIED.get(one["data"], "is not verified") for one in group)
+        said += f", but {_verb(group, 'its', 'their')} data {' or '.join(results)}"
     if len(group) == 1 and node["status"] == "failed" and node["phase"]:
         said = f"failed in the phase {node['phase']}"
     return f"{words.names([node['name'] for node in group])} {said}"

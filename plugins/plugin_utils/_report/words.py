@@ -7,8 +7,9 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
 # More names than these are not read in a sentence.
@@ -25,6 +26,8 @@ STATUS_WORDS = {
     "held": "held back",
     "refused": "refused",
     "rolled_back": "rolled back",
+    "unverified": "not verified",
+    "rollback_unverified": "rolled back, not verified",
     "unreachable": "unreachable",
     "unknown": "not known",
     "failed": "failed",
@@ -40,14 +43,10 @@ _STATUS_TONES = {
     "held": "warn",
     "refused": "warn",
     "rolled_back": "warn",
+    "unverified": "warn",
 }
 
-DATA_WORDS = {
-    "same": "the same",
-    "partly": "the same where compared",
-    "differs": "differs",
-    "not_compared": "not compared",
-}
+_SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
 
 CONFIG_TERMS = {
     "renamed": "Renamed",
@@ -195,10 +194,44 @@ def sentence(text: str | None) -> str:
 
 def data(node: Facts) -> str:
     """Return in a few words what the comparison of a node's data found."""
-    level = (node["fingerprint"] or {}).get("level")
-    rolled_back = node["data"] == "differs" and node["status"] == "rolled_back"
-    word = "differed on the new release" if rolled_back else DATA_WORDS[node["data"]]
-    return f"{word} ({level})" if level and node["data"] != "not_compared" else word
+    # Older reports hold the upgrade's comparison where the rollback made none.
+    if node["data"] == "differs" and node["status"] == "rolled_back" and objection(node["fingerprint"]):
+        return summary(node["fingerprint"]).replace("differs", "differed on the new release", 1)
+    return summary(node["fingerprint"])
+
+
+def comparison(node: Facts) -> list[tuple[str, list[str]]]:
+    """Return the details of a node's comparison as titled lists, leaving out empty ones."""
+    record, upgrade = node["fingerprint"] or {}, node["upgrade_fingerprint"] or {}
+    method = f"method: {record['method']}" if record.get("method") else None
+    result = [data(node), record["sentence"], method] if record else []
+    parts = [
+        ("Comparison after the rollback" if upgrade else "Comparison", [line for line in result if line]),
+        ("Differences", record.get("differences")),
+        ("Not compared", gaps(record)),
+        ("Notes", record.get("notes")),
+        ("Differences on the new version, before the rollback", upgrade.get("differences")),
+    ]
+    return [(heading, lines) for heading, lines in parts if lines]
+
+
+def snapshot(facts: Facts) -> str:
+    """Describe the disk space that a snapshot takes."""
+    return f"{_SNAPSHOT_MODES.get(facts['mode'], 'up to')} {size(facts['bytes'])}"
+
+
+def snapshot_space(sizes: Mapping[str, int | None]) -> str:
+    """Describe the disk space that planned snapshots may pin, largest first; sizes are bytes by node."""
+    pinned = sorted(((name, pins) for name, pins in sizes.items() if pins), key=lambda pair: -pair[1])
+    if not pinned:
+        return ""
+    shares = names([f"{size(pins)} on {name}" for name, pins in pinned], 10)
+    return f"up to {shares}, until you run dbfleet.upgrade.cleanup"
+
+
+def planned_snapshots(plan: Facts) -> str:
+    """Describe the snapshot space of a report's plan."""
+    return snapshot_space({node["name"]: node["snapshot_bytes"] for node in plan["nodes"]})
 
 
 def compared(node: Facts) -> list[tuple[str, str, str, bool]]:

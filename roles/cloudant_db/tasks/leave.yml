@@ -5,7 +5,7 @@
   dbfleet.upgrade.node_note:
     path: "{{ cloudant_db_note }}"
     content: "{{ cloudant_db_leaving | to_json }}"
-  when: not cloudant_db_node.resume
+  when: not cloudant_db_node.resume and not cloudant_db_unverified
 
 - name: Ask the node
   ansible.builtin.import_tasks: ask.yml
@@ -17,6 +17,7 @@
       ansible.builtin.file:
         path: "{{ cloudant_db_held }}"
         state: absent
+      when: not cloudant_db_unverified
 
     - name: Take the node out of service
       ansible.builtin.include_tasks: maintain.yml
@@ -40,6 +41,7 @@
 - name: Record it
   when:
     - not __cloudant_db_recorded_held.stat.exists
+    - not cloudant_db_unverified
     - __cloudant_db_answer.up is defined
   block:
     - name: Read the copies that no other node has

@@ -11,6 +11,7 @@
 - name: Begin to look
   ansible.builtin.set_fact:
     cloudant_db_looks: 0
+    cloudant_db_accepted: []
 
 - name: See whether all nodes know each other as before
   ansible.builtin.include_tasks: meet.yml
@@ -51,16 +52,25 @@
 
 - name: Note the proof
   ansible.builtin.set_fact:
+    cloudant_db_unverified: false
     fleet_fingerprint:
       level: copies
       before: "{{ __cloudant_db_same | combine(__cloudant_db_held | dbfleet.upgrade.cloudant_db('counted')) }}"
       after: "{{ __cloudant_db_same | combine(__cloudant_db_holds | dbfleet.upgrade.cloudant_db('counted')) }}"
-      differences: []
+      differences: "{{ cloudant_db_accepted }}"
+      differences_accepted: "{{ cloudant_db_accepted | length > 0 }}"
+      method: checkpoints
+      sentence: replicas were compared by their sync checkpoints, unreplicated shards by document count and update sequence
+      skipped: "{{ __cloudant_db_held | dbfleet.upgrade.cloudant_db('without_baseline', __cloudant_db_holds) }}"
   vars:
     __cloudant_db_held: "{{ __cloudant_db_held_before | dbfleet.upgrade.cloudant_db('read_note') }}"
     __cloudant_db_same:
       databases: "{{ __cloudant_db_cluster.databases | length }}"
       pairs: "{{ cloudant_db_pairs }}"
+
+- name: Keep a partial comparison open for the next run
+  ansible.builtin.include_tasks: unverified.yml
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
 
 - name: Forget that the node was out of service
   ansible.builtin.include_tasks: stays.yml

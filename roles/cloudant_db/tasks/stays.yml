@@ -12,4 +12,4 @@
     path: "{{ item }}"
     state: absent
   loop: ["{{ cloudant_db_held }}", "{{ cloudant_db_note }}"]
-  when: cloudant_db_serves
+  when: cloudant_db_serves and not cloudant_db_unverified

@@ -26,3 +26,6 @@ cloudant_db_standing:
     The node stays out of service, where it is safe: its data stay, and it serves no clients. There is no way back to the old release. Mend
     the cause and run again, which goes on from here; or have the playbook dbfleet.upgrade.recover bring it back, with the new release where
     the old one is gone.
+# Whether the user accepted, by name, differences that an earlier run reported.
+cloudant_db_mismatch_accepted: "{{ cloudant_db_node.resume.unverified | default(false)
+  and cloudant_db_mismatch.id in fleet_accept | dbfleet.upgrade.fleet('accepted_ids') }}"

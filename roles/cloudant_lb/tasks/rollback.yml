@@ -28,6 +28,10 @@
         fleet_standing: ""
 
   rescue:
+    - name: Record whether the node is out of service
+      ansible.builtin.set_fact:
+        fleet_out_of_service: "{{ cloudant_lb_is_out }}"
+
     - name: Fail, and say whether it stays out of service
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ cloudant_lb_out_of_service if cloudant_lb_is_out else '' }}"

@@ -1,4 +1,14 @@
 ---
+- name: Summarize the comparisons of all runs
+  ansible.builtin.set_fact:
+    fleet_fingerprint: "{{ cloudant_to_new_cluster_compared
+      | dbfleet.upgrade.cloudant_to_new_cluster('final_comparison', cloudant_to_new_cluster_scene.databases) }}"
+
+- name: Require that every database was compared
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
+
 # A run that was cut off while it removed the replications asks no more: there are none by which it could tell.
 - name: See that nobody wrote to the old cluster since the comparison
   when: cloudant_to_new_cluster_scene.state == 'moving'
@@ -30,5 +40,4 @@
 
 - name: Tell
   ansible.builtin.set_fact:
-    fleet_fingerprint: "{{ cloudant_to_new_cluster_compared | dbfleet.upgrade.cloudant_to_new_cluster('fingerprint', {'databases': {}}, fleet_accept) }}"
     fleet_phase_detail: the replications are removed; the old cluster is as it was

@@ -2,6 +2,13 @@
 # After an upgrade that failed (fleet_failure), or because the run is one that takes nodes back.
 - name: Put the old release back
   block:
+    # A one-way change is finished instead.
+    - name: Select the version to serve, and set the comparison of the upgrade aside
+      ansible.builtin.set_fact:
+        fleet_serving: "{{ fleet_plan_node.to if fleet_plan_node.one_way else fleet_plan_node.from }}"
+        fleet_upgrade_fingerprint: "{{ fleet_fingerprint }}"
+        fleet_fingerprint: {}
+
     - name: Begin
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
@@ -9,11 +16,6 @@
         phase: rollback
         state: started
         detail: "{{ fleet_plan_node.to }} back to {{ fleet_plan_node.from }}"
-
-    # A change that nothing leads back from is finished.
-    - name: Name the release that is to serve
-      ansible.builtin.set_fact:
-        fleet_serving: "{{ fleet_plan_node.to if fleet_plan_node.one_way else fleet_plan_node.from }}"
 
     - name: Roll back
       ansible.builtin.include_role:
@@ -26,26 +28,20 @@
         state_dir: "{{ fleet_state_dir }}"
         run_id: "{{ hostvars['localhost'].fleet_run.id }}"
         phase: rollback
-        state: ok
-        detail: "{{ fleet_serving }} serves again"
+        state: "{{ 'failed' if __fleet_objection else 'ok' }}"
+        detail: "{{ [fleet_serving ~ ' serves again', __fleet_objection] | select | join('. ') }}"
+      vars:
+        __fleet_objection: "{{ hostvars[inventory_hostname] | dbfleet.upgrade.fleet('node_objection') }}"
 
-    - name: Note that the old release serves again
+    - name: Record the outcome of the rollback
       ansible.builtin.set_fact:
-        fleet_outcome:
-          status: "{{ 'rolled_back' if fleet_failure else 'done' }}"
-          phase: "{{ (fleet_failure or {'phase': 'rollback'}).phase }}"
-          reason: "{{ (fleet_failure or {'reason': ''}).reason }}"
-          downtime: "{{ fleet_swap.downtime | default(none) }}"
+        fleet_outcome: "{{ hostvars[inventory_hostname] | dbfleet.upgrade.fleet('rollback_outcome') }}"
 
   rescue:
-    - name: Note that the node needs a person
+    - name: Record whether the rollback failed, or only its comparison
       ansible.builtin.set_fact:
-        fleet_outcome:
-          status: rollback_failed
-          phase: "{{ (fleet_failure or {'phase': 'rollback'}).phase }}"
-          reason: "{{ __fleet_upgrade }}{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
-      vars:
-        __fleet_upgrade: "{{ (fleet_failure.reason ~ ' The way back failed too: ') if fleet_failure else '' }}"
+        fleet_outcome: "{{ hostvars[inventory_hostname]
+          | dbfleet.upgrade.fleet('rollback_outcome', ansible_failed_result | dbfleet.upgrade.fleet('reason')) }}"
 
     - name: Write the failure of the way back into the journal
       dbfleet.upgrade.node_journal:

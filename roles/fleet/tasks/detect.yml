@@ -47,6 +47,13 @@
         tasks_from: preflight
         rolespec_validate: false
 
+    - name: Read which backups the cleanup playbook removed
+      ansible.builtin.slurp:
+        src: "{{ fleet_state_dir }}/cleanup.json"
+      register: fleet_cleanup_record
+      failed_when: false
+      when: hostvars['localhost'].fleet_run.direction == 'rollback'
+
   rescue:
     - name: Note what could not be looked at
       ansible.builtin.set_fact:

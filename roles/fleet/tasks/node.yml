@@ -8,6 +8,11 @@
         loop_var: fleet_phase
         extended: true
 
+    - name: Require a complete comparison without differences
+      ansible.builtin.fail:
+        msg: "{{ hostvars[inventory_hostname] | dbfleet.upgrade.fleet('node_objection') }}"
+      when: hostvars[inventory_hostname] | dbfleet.upgrade.fleet('node_objection') | length > 0
+
     - name: Write the end of the last phase into the journal
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
@@ -27,9 +32,7 @@
   rescue:
     - name: Note what failed
       ansible.builtin.set_fact:
-        fleet_failure:
-          phase: "{{ fleet_phase_entered }}"
-          reason: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+        fleet_failure: "{{ hostvars[inventory_hostname] | dbfleet.upgrade.fleet('failure', ansible_failed_result | dbfleet.upgrade.fleet('reason')) }}"
 
     - name: Write the failure into the journal
       dbfleet.upgrade.node_journal:
@@ -39,10 +42,11 @@
         state: failed
         detail: "{{ fleet_failure.reason }}"
 
-    # A node that stands where it is safe (fleet_standing) stays there.
+    # A node that stands where it is safe (fleet_standing) stays there. An incomplete comparison is no reason for a second restart.
     - name: Go back
       ansible.builtin.include_tasks: back.yml
       when:
+        - fleet_failure.status == 'failed'
         - fleet_swap | length > 0
         - fleet_rollback == 'auto'
         - fleet_standing | length == 0
@@ -50,7 +54,7 @@
     - name: Note that the node stays as it is
       ansible.builtin.set_fact:
         fleet_outcome:
-          status: failed
+          status: "{{ fleet_failure.status }}"
           phase: "{{ fleet_failure.phase }}"
           reason: "{{ [fleet_failure.reason, fleet_standing] | select | join(' ') }}"
-      when: fleet_swap | length == 0 or fleet_rollback != 'auto' or fleet_standing | length > 0
+      when: fleet_outcome | length == 0

@@ -2,6 +2,8 @@
 - name: Gate
   ansible.builtin.set_fact:
     fleet_entered: true
+    # A comparison made before the change says nothing about the change.
+    fleet_fingerprint: {}
     fleet_plan_node: "{{ __fleet_plan_node }}"
     fleet_outcome: "{{ __fleet_plan_node | dbfleet.upgrade.fleet('held', hostvars) }}"
   vars:

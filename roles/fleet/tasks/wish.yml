@@ -47,5 +47,8 @@
     fleet_swap: {}
     fleet_standing: ""
     fleet_fingerprint: {}
+    fleet_upgrade_fingerprint: {}
+    fleet_untouched: false
+    fleet_out_of_service: false
     fleet_failure: {}
     fleet_outcome: {}

@@ -26,7 +26,7 @@ argument_specs:
         type: int
         default: 2
       influxdb_rebalance_compare:
-        description: Count all points on each data node once shards were copied, and compare.
+        description: Compare the data nodes on every run, and remove replicas only after a complete comparison without differences.
         type: bool
         default: true
       influxdb_rebalance_data_dir:

@@ -32,13 +32,10 @@
       ansible.builtin.include_tasks: spread.yml
       when: not ansible_check_mode
 
+    # On every run: the previous one may have failed its comparison, or been interrupted before it.
     - name: Compare what the data nodes hold
       ansible.builtin.include_tasks: compare.yml
-      when:
-        - influxdb_rebalance_compare | bool
-        - __influxdb_rebalance_spread is changed
-        - not ansible_check_mode
-        - influxdb_rebalance_data_nodes | length > 1
+      when: influxdb_rebalance_compares
 
     - name: Tell what is left
       ansible.builtin.debug:

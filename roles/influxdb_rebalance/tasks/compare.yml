@@ -45,3 +45,32 @@
   vars:
     __influxdb_rebalance_differences: "{{ (__influxdb_rebalance_others.results + __influxdb_rebalance_back.results)
       | dbfleet.upgrade.influxdb_rebalance('differences') }}"
+
+- name: Record the comparison
+  ansible.builtin.set_fact:
+    fleet_fingerprint: "{{ __influxdb_rebalance_first.fingerprint
+      | dbfleet.upgrade.influxdb_rebalance('compared_with', __influxdb_rebalance_others.results + __influxdb_rebalance_back.results) }}"
+
+- name: Require a complete comparison
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept | default([])) }}"
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept | default([])) | length > 0
+
+- name: Show the result of the comparison
+  ansible.builtin.debug:
+    msg: "Data on the data nodes: {{ fleet_fingerprint | dbfleet.upgrade.fleet('summary') }}"
+
+- name: Remove moved and surplus replicas
+  dbfleet.upgrade.influxdb_cluster_shard:
+    meta_nodes: "{{ __influxdb_rebalance_cluster | dbfleet.upgrade.influxdb_rebalance('meta_nodes') }}"
+    ssl: "{{ influxdb_rebalance_ssl }}"
+    validate_certs: "{{ influxdb_rebalance_connection.validate_certs }}"
+    ca_path: "{{ influxdb_rebalance_connection.ca_path or omit }}"
+    username: "{{ influxdb_rebalance_connection.username or omit }}"
+    password: "{{ omit if influxdb_rebalance_secret else influxdb_rebalance_connection.password or omit }}"
+    shared_secret: "{{ influxdb_rebalance_secret or omit }}"
+    timeout: "{{ influxdb_rebalance_connection.timeout }}"
+    shard: "{{ item.shard }}"
+    address: "{{ item.address }}"
+    state: absent
+  loop: "{{ __influxdb_rebalance_spread.deferred }}"

@@ -12,6 +12,7 @@
     timeout: "{{ influxdb_rebalance_connection.timeout }}"
     room: "{{ __influxdb_rebalance_cluster | dbfleet.upgrade.influxdb_rebalance('room', influxdb_rebalance_hosts, hostvars) }}"
     remove: "{{ influxdb_rebalance_remove }}"
+    defer_removal: "{{ influxdb_rebalance_compares }}"
     truncate: "{{ influxdb_rebalance_truncate }}"
     copies: "{{ influxdb_rebalance_copies }}"
     wait: "{{ influxdb_rebalance_wait }}"

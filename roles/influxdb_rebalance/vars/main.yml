@@ -15,3 +15,4 @@ influxdb_rebalance_connection:
   username: "{{ influxdb_enterprise_admin_user | default('') }}"
   password: "{{ influxdb_enterprise_admin_password | default('') }}"
   timeout: "{{ influxdb_enterprise_timeout | default(30) }}"
+influxdb_rebalance_compares: "{{ influxdb_rebalance_compare | bool and influxdb_rebalance_data_nodes | length > 1 and not ansible_check_mode }}"

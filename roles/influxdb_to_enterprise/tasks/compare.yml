@@ -50,6 +50,11 @@
       what it had taken: remove {{ fleet_state_dir }}/transfer/finished.json on the server, and run again, which copies everything anew.
   when: fleet_fingerprint.differences | length > 0
 
+- name: Require a complete comparison
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
+
 - name: Tell of it
   ansible.builtin.set_fact:
     fleet_phase_detail: "{{ fleet_fingerprint.sentence }} on each of {{ influxdb_to_enterprise_move.data_nodes | length }} data nodes"

@@ -2,7 +2,8 @@
 - name: Leave it to a person to take the clients off the server
   ansible.builtin.set_fact:
     fleet_waiting: >-
-      The cluster has all data. Take the clients off the server, and run again with -e influxdb_to_enterprise_finish=true
+      Data in the cluster: {{ fleet_fingerprint | dbfleet.upgrade.fleet('summary') }}.
+      Take the clients off the server, and run again with -e influxdb_to_enterprise_finish=true
     fleet_phase_detail: the server stays in use
   when: not influxdb_to_enterprise_finish | bool
 

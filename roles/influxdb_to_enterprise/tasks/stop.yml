@@ -25,6 +25,11 @@
     - name: Compare
       ansible.builtin.include_tasks: compare.yml
 
+- name: Require a complete comparison before the source is stopped
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
+
 - name: Stop the server, for good
   ansible.builtin.service:
     name: "{{ influxdb_node.service.name }}"

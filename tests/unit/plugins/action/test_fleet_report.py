@@ -46,12 +46,15 @@ def test_everything_is_written(tmp_path: Path, capsys: pytest.CaptureFixture[str
     result = run(dest=str(dest), **given("green"))
     assert sorted(path.name for path in dest.iterdir()) == FILES
     assert result["ok"] and not result["changed"]
-    assert result["verdict"] == "3 of 3 nodes run InfluxDB 1.4.3 and hold everything they held before."
+    assert result["verdict"] == (
+        "3 of 3 nodes run InfluxDB 1.4.3;"
+        " the number of values is what it was before (the values themselves were not compared)."
+    )
     named = {"report": "report.json", "html": "report.html", "markdown": "report.md", "junit": "junit.xml"}
     assert {key: result[key] for key in named} == {key: str(dest / name) for key, name in named.items()}
     shown = capsys.readouterr().out
     assert result["verdict"] in shown
-    assert "influx-1  1.3.9  1.4.3  done    0.24 s    the same (points)" in shown
+    assert "influx-1  1.3.9  1.4.3  done    0.24 s    counts match" in shown
     assert f"Report: {dest / 'report.html'}" in shown
 
 
@@ -150,7 +153,10 @@ def test_the_version_of_the_collection(tmp_path: Path, name: str, text: str, ver
 def test_the_terminal_shows_all_that_went_wrong_and_some_that_did_not(bad: int, shown: int, rest: str) -> None:
     names = [f"n{number:02}" for number in range(50)]
     plan = {"verdict": "go", "nodes": [{"name": name, "state": "upgrade"} for name in names]}
-    nodes = [{"name": name, "outcome": {"status": "failed" if name < f"n{bad:02}" else "done"}} for name in names]
+    nodes = [
+        {"name": name, "outcome": {"status": "failed" if name < f"n{bad:02}" else "nothing", "phase": "verify"}}
+        for name in names
+    ]
     lines = summary(build({}, plan, nodes), "x.html").splitlines()
     assert sum("  failed  " in line for line in lines) == bad
     assert sum("  not compared" in line for line in lines) == shown

@@ -251,7 +251,11 @@ def test_who_is_behind_is_named() -> None:
     [("done", False), ("nothing", False), ("failed", True), ("rolled_back", True), ("held", True), (None, True)],
 )
 def test_only_positive_evidence_lets_the_next_node_start(status: str | None, holds: bool) -> None:
-    facts = {"fleet_outcome": {"status": status}} if status else {}
+    facts = (
+        {"fleet_outcome": {"status": status}, "fleet_fingerprint": {"before": {"n": 1}, "after": {"n": 1}}}
+        if status
+        else {}
+    )
     outcome = _engine.held({"after": ["a1"]}, {"a1": facts})
     assert outcome.get("status") == ("held" if holds else None)
     assert ("because a1 did not prove itself done" in outcome.get("reason", "")) == holds

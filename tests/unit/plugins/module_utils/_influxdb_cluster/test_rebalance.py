@@ -316,3 +316,16 @@ def test_any_cluster_comes_to_rest_with_all_copies_evenly_spread(seed):
     assert all(set(row["copies"].values()) == {copy} for row, copy in zip(cluster.rows, before))
     assert max(found["data_nodes"].values()) - min(found["data_nodes"].values()) <= 1.3 * GB
     assert not cluster.run(remove=True)["changed"]
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_deferred_removal_keeps_every_replica_and_lists_exactly_the_surplus(cluster, seed):
+    chance = random.Random(seed)
+    cluster.shard(1 * GB, [1, 2, 3], replicas=1)
+    for _shard in range(12):
+        cluster.shard(chance.randint(1, 9) * GB, chance.choice([[1], [1, 2]]), replicas=chance.randint(1, 2))
+    found = cluster.run(remove=True, defer_removal=True)
+    assert (cluster.removed, found["left"]) == ([], [])
+    for replica in found["deferred"]:
+        cluster.remove_shard(replica["shard"], replica["address"])
+    assert [len(row["copies"]) for row in cluster.rows] == [row["replicas"] for row in cluster.rows]

@@ -283,3 +283,9 @@ def test_the_report_gets_the_numbers_of_all_databases() -> None:
     assert fingerprint["before"] == {"databases": 3, "documents": 16}
     assert fingerprint["after"] == {"databases": 3, "documents": 13}
     assert fingerprint["level"] == "documents" and len(fingerprint["differences"]) == 1
+
+
+def test_database_without_a_comparison_makes_the_final_one_partial():
+    assert new_cluster.final_comparison({"a": [2, 2]}, ["a"])["skipped"] == []
+    skipped = new_cluster.final_comparison({"a": [2, 2]}, ["a", "b"])["skipped"]
+    assert skipped == ["database b, created after the last comparison"]

@@ -465,7 +465,7 @@ MIXED = [
 
 def test_each_node_has_a_target_and_a_package_of_its_own() -> None:
     made = plan(*MIXED)
-    assert made.verdict_reason == "3 nodes to be upgraded to 1.4.3 or 3.3.3 in 1 wave."
+    assert made.verdict_reason == "3 nodes to be upgraded to 1.4.3 (2 nodes) and 3.3.3 (1 node) in 1 wave."
     assert {one.name: (one.path, one.to_version, one.package and one.package.arch) for one in made.nodes} == {
         "tsdb": ("influxdb", "1.4.3", "amd64"),
         "arm": ("influxdb", "1.4.3", "arm64"),

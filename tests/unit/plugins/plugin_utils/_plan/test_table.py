@@ -73,13 +73,13 @@ Verdict: refused. Nothing is upgraded until this is settled: backup-port (on inf
 def test_the_title_of_a_mixed_fleet_names_every_release_and_package() -> None:
     package = {"name": "influxdb", "version": "1.4.3", "arch": "amd64"}
     text = shown(node("a", package=package), node("b", product="couchdb", version="3.2.1", target_version="3.3.3"))
-    assert text.splitlines()[0] == "Plan: upgrade to 1.4.3 or 3.3.3, package influxdb 1.4.3"
+    assert text.splitlines()[0] == "Plan: upgrade to 1.4.3 (1 node) and 3.3.3 (1 node), package influxdb 1.4.3"
 
 
 def test_the_way_back_is_called_so() -> None:
     last = {"id": "influxdb-1.4.2-1.4.3", "source": "1.4.2", "target": "1.4.3"}
-    text = shown(node("a", version="1.4.3", last=last), direction="rollback")
-    assert text.splitlines()[0] == "Plan: way back to 1.4.2"
+    text = shown(node("a", version="1.4.3", last=last), node("b", version="1.8.10"), direction="rollback")
+    assert text.splitlines()[0] == "Plan: rollback to 1.4.2"
     assert text.splitlines()[4].endswith("go back")
     assert text.splitlines()[-1] == "Verdict: go. 1 node to go back to 1.4.2 in 1 wave."
 
@@ -132,3 +132,16 @@ def test_a_short_table_stays_small() -> None:
 
 def test_an_empty_fleet_has_a_table_too() -> None:
     assert "Verdict: refused. The fleet has no nodes" in shown()
+
+
+def test_plan_states_the_snapshot_space_of_the_nodes_that_change():
+    text = shown(node("a", snapshot_bytes=2 * 10**9), node("b", version="1.4.3", snapshot_bytes=5))
+    assert "Snapshot space: up to 2.0 GB on a, until you run dbfleet.upgrade.cleanup." in text
+
+
+def test_rollback_after_cleanup_is_refused_unless_the_node_need_not_change():
+    cleaned = node("a", "east", rollback_removed=True)
+    assert "rollback-removed (a): Rollback is unavailable" in shown(cleaned, direction="rollback")
+    assert "rollback-removed" not in shown(cleaned, direction="recover")
+    last = {"id": "influxdb-1.4.2-1.4.3", "source": "1.4.2", "target": "1.4.3"}
+    assert "rollback-removed" not in shown(cleaned, node("b", "east", version="1.4.3", last=last), direction="rollback")

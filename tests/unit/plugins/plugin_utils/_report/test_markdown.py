@@ -58,7 +58,7 @@ def test_what_is_to_be_read() -> None:
     text = markdown(report)
     assert f"❌ **{escaped(report['verdict'])}**" in text
     assert "- a note about &lt;this&gt; swap" in text
-    row = "| metrics-b1.rack7.berlin.example.net | metrics-b | 1 | 1.3.9 | 1.4.3 | done | 0.24 s | the same (points) |"
+    row = "| metrics-b1.rack7.berlin.example.net | metrics-b | 1 | 1.3.9 | 1.4.3 | done | 0.24 s | counts match (values not compared) |"
     for said in [
         row,
         "- **edge-1** (rollback failed): See to this node first",

@@ -24,7 +24,7 @@ SCHEMA = json.loads((ROOT / "docs" / "report.schema.json").read_text(encoding="u
 
 VERIFIED = [{"phase": "verify", "started": 1.0, "ended": 2.0, "status": "ok"}]
 COUNTS = {"databases": 1, "values": 7, "buckets": 2, "covered": 2}
-SAME = {"level": "points", "before": COUNTS, "after": COUNTS, "differences": []}
+SAME = {"level": "points", "method": "snapshot", "before": COUNTS, "after": COUNTS, "differences": []}
 RUN = {"id": "r", "started": 0.0, "ended": 60.0, "path": "influxdb"}
 
 
@@ -79,8 +79,8 @@ FAILED_VERIFY = [{"phase": "verify", "started": 1.0, "ended": 2.0, "status": "fa
     ("facts", "state", "expected"),
     [
         # What is reported, and believed.
-        ({"outcome": {"status": "done"}}, "upgrade", ("done", True)),
-        ({"outcome": {"status": "done"}}, "nothing", ("done", True)),
+        (done(), "upgrade", ("done", True)),
+        (done(), "nothing", ("done", True)),
         ({"outcome": {"status": "nothing"}, "timeline": VERIFIED}, "nothing", ("nothing", True)),
         ({"outcome": {"status": "nothing", "phase": "verify"}}, "nothing", ("nothing", True)),
         ({"outcome": {"status": "later"}}, "upgrade", ("later", True)),
@@ -90,7 +90,7 @@ FAILED_VERIFY = [{"phase": "verify", "started": 1.0, "ended": 2.0, "status": "fa
         ({"outcome": {"status": "nothing"}}, "nothing", ("unknown", False)),
         ({"outcome": {"status": "nothing"}, "timeline": FAILED_VERIFY}, "nothing", ("failed", False)),
         ({"outcome": {"status": "done"}, "timeline": FAILED_VERIFY}, "upgrade", ("failed", False)),
-        ({"outcome": {"status": "done"}, "timeline": FAILED_VERIFY + VERIFIED}, "upgrade", ("done", True)),
+        (done(timeline=FAILED_VERIFY + VERIFIED), "upgrade", ("done", True)),
         ({"outcome": {"status": "done"}, "fingerprint": {**SAME, "differences": ["x"]}}, "upgrade", ("failed", False)),
         ({"outcome": {"status": "fine"}}, "upgrade", ("unknown", False)),
         # What is not reported.
@@ -162,7 +162,7 @@ def test_what_can_never_be_well(the_plan: Any, nodes: list[Any], verdict: str) -
 
 METADATA = {**SAME, "level": "metadata"}
 SERIES = {**SAME, "level": "series"}
-PARTLY = {**SAME, "after": {**COUNTS, "covered": 1}}
+PARTLY = {**SAME, "after": {**COUNTS, "covered": 1}, "partial_accepted": True}
 MOVES = row("a", to="1.8.11", path="influxdb_to_enterprise", moves=True)
 WAITS = {"name": "a", "outcome": {"status": "waiting", "phase": "copy", "reason": "Switch it on."}}
 
@@ -212,7 +212,7 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
         (
             [MOVES],
             [done("a", fingerprint=PARTLY)],
-            "What was compared of the data of a is in a cluster of InfluxDB 1.8.11.",
+            "a was migrated to a cluster of InfluxDB 1.8.11; the data was only partly compared, which was accepted.",
         ),
         ([{**MOVES, "state": "nothing"}], [nothing()], "The data of a has moved already; nothing was changed."),
         ([MOVES, {**MOVES, "name": "b"}], [WAITS, {**WAITS, "name": "b"}], "a and b wait for you: Switch it on."),
@@ -235,31 +235,25 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
         (
             [row("a")],
             [done("a", fingerprint={**PARTLY, "level": "series"})],
-            "a runs InfluxDB 1.4.3; what was compared of the data is what it was before.",
+            "a runs InfluxDB 1.4.3; the data was only partly compared, which was accepted.",
         ),
         (
             [row("a")],
             [done("a", fingerprint={**SAME, "level": "a new level"})],
-            "a runs InfluxDB 1.4.3; what was compared of the data is what it was before.",
+            "a runs InfluxDB 1.4.3; the comparison found no difference.",
         ),
         (
             [row("a"), row("b")],
             [done("a"), done("b", fingerprint=PARTLY)],
             "2 of 2 nodes run InfluxDB 1.4.3: a holds everything it held before;"
-            " on b what was compared of the data is what it was before.",
-        ),
-        (
-            [row("a"), row("b")],
-            [done("a"), done("b", fingerprint=None)],
-            "2 of 2 nodes run InfluxDB 1.4.3: a holds everything it held before; on b the data was not compared.",
+            " on b the data was only partly compared, which was accepted.",
         ),
         (
             [row(name) for name in "abcdefgh"],
-            [*map(done, "abcd"), *(done(name, fingerprint=None) for name in "efgh")],
+            [*map(done, "abcd"), *(done(name, fingerprint={**SAME, "method": None}) for name in "efgh")],
             "8 of 8 nodes run InfluxDB 1.4.3: 4 nodes hold everything they held before;"
-            " on 4 nodes the data was not compared.",
+            " on 4 nodes the number of values is what it was before (the values themselves were not compared).",
         ),
-        ([row("a")], [done("a", fingerprint="")], "a runs InfluxDB 1.4.3; the data was not compared."),
         (
             [row("a"), row("b", to="3.3.3", path="couchdb")],
             [done("a"), done("b")],
@@ -316,8 +310,9 @@ def back(name: str = "a", **more: Any) -> dict[str, Any]:
         (
             [undone("a"), undone("b")],
             [back("a"), back("b", fingerprint=None)],
-            True,
-            "2 of 2 nodes are back on InfluxDB 1.3.9: a holds everything it held before; on b the data was not compared.",
+            False,
+            "1 of 2 nodes taken back and verified; b was rolled back to 1.3.9 and serves, but its data was not compared:"
+            " A cluster's data is compared once all of its nodes run the same version.",
         ),
         (
             [undone(name, "nothing") for name in "abc"],
