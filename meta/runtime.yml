@@ -55,6 +55,7 @@ action_groups:
     - influxdb_snapshot_info
     - influxdb_transfer
     - influxdb_writers_info
+    - node_cleanup
     - node_copies
     - node_info
     - node_install_info

@@ -128,7 +128,10 @@ class CallbackModule(Default):
         self._follow(result)
         self._reported = self._reported or result._task.action == "dbfleet.upgrade.fleet_report"
         if result._task.action in C._ACTION_DEBUG:
-            self._display.display(str(result._result.get("msg", "")))
+            message = result._result.get("msg", "")
+            if isinstance(message, list):
+                message = "\n".join(f"{result._host.name:<16}  {line}" for line in message)
+            self._display.display(str(message))
 
     def v2_runner_on_skipped(self, result: Any) -> None:
         if not self._is_ours(result._task):

@@ -37,6 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
+    "_cleanup": ("cleanup_listing", "cleanup_refusal"),
     "_engine": (
         "batch_sizes",
         "behind",

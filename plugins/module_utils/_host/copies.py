@@ -16,6 +16,7 @@ import shutil
 import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_file
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -24,6 +25,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MANIFEST = "copies.json"
 """A folder that holds it holds every copy it lists."""
+
+CLEANED = "cleaned.json"
+"""Marks a backup that cleanup has begun to remove. What remains of it cannot be used for a rollback."""
 
 
 def sha256(path):
@@ -106,6 +110,7 @@ def keep(paths, dest):
         stream.flush()
         os.fsync(stream.fileno())
     verify(partial)
+    remove_file(os.path.join(os.path.dirname(partial), CLEANED))
     os.rename(partial, dest)
     return manifest
 

@@ -27,6 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs, restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -499,6 +500,7 @@ def backups(folder):
     # type: (str) -> List[str]
     """Return the ids of the complete backups."""
     names = os.listdir(folder) if os.path.isdir(folder) else []
+    names = [name for name in names if not os.path.exists(os.path.join(folder, name, CLEANED))]
     return sorted(name for name in names if os.path.isdir(os.path.join(folder, name)) and not name.endswith(".partial"))
 
 

@@ -1,0 +1,78 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the reasons why a node still needs its backups."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+
+try:
+    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+IN_PROGRESS = {
+    "influxdb_legacy.json": "an upgrade of InfluxDB 0.7 or 0.8 is unfinished",
+    "influxdb_enterprise_out.json": "the data node is still drained from its load balancers",
+    "maintenance.json": "a change of the database node is unfinished or unverified",
+    "cloudant_lb_out.json": "the load balancer is still out of service",
+}
+"""Files that a role keeps in the state directory until its change is complete."""
+
+
+def find(state_dir, accept):
+    # type: (str, List[str]) -> List[str]
+    """Return one sentence for each lock, unfinished change and unverified change."""
+    state = node.state(state_dir)
+    return list(_unfinished(state_dir, state)) + list(_unverified(state_dir, state, accept))
+
+
+def _unfinished(state_dir, state):
+    # type: (str, Dict[str, Any]) -> Iterator[str]
+    if state["lock"]:
+        yield "the node is locked by {0}".format(lock.holder(state["lock"]))
+    for change in (state["swap"], state["installation"]):
+        if change and (change.get("running") or not change["finished"] or change.get("outcome") == "failed"):
+            yield "the change {0} is unfinished".format(change["id"] or "(unreadable record)")
+    for name, sentence in sorted(IN_PROGRESS.items()):
+        if os.path.exists(os.path.join(state_dir, name)):
+            yield "{0} ({1})".format(sentence, name)
+
+
+def _unverified(state_dir, state, accept):
+    # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
+    unproved = [change["id"] for change in state["unproved"]]
+    for name in state["backups"]:
+        backup = os.path.join(state_dir, "backup", name)
+        proof = os.path.join(backup, "proved.json")
+        if "~" in name or os.path.exists(os.path.join(backup, "accepted.json")):
+            continue
+        if _is_legacy_rollback(backup):
+            if not _last_comparison_passed(state_dir):
+                yield "the rollback of {0} is not verified".format(name)
+        elif name in unproved:
+            yield "the change {0} is not verified".format(name)
+        elif os.path.exists(proof) and objection(read_json(proof), accept):
+            # Earlier versions of the collection wrote proved.json after a partial comparison too.
+            yield "the change {0} is not fully verified: {1}".format(name, objection(read_json(proof), accept).partition(". What to do")[0])
+
+
+def _is_legacy_rollback(backup):
+    # type: (str) -> bool
+    """A rollback to InfluxDB 0.7 or 0.8 leaves no proved.json, so only the journal has its result."""
+    begun, started = (os.path.exists(os.path.join(backup, "swap", name)) for name in ("before.json", "started"))
+    return os.path.basename(backup).startswith("influxdb_legacy") and begun and not started
+
+
+def _last_comparison_passed(state_dir):
+    # type: (str) -> bool
+    lines = [line for line in journal.read_journal(os.path.join(state_dir, journal.NAME)) if line.get("phase") in ("verify", "rollback")]
+    return bool(lines) and lines[-1].get("status") == "ok"

@@ -1,0 +1,67 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the paths that must survive a cleanup because something uses them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.leftovers import walk
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+
+try:
+    from typing import Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def used_paths(directories, proc="/proc"):
+    # type: (List[str], str) -> Dict[str, str]
+    """Return how each path is used: by a process, as a mount point, or as live data of the service."""
+    used = {}  # type: Dict[str, str]
+    for pid in filter(str.isdigit, listed(proc)):
+        used.update(dict.fromkeys(_of_process(os.path.join(proc, pid)), "is in use by process " + pid))
+    for line in procfs.read_text(os.path.join(proc, "mounts")).splitlines():
+        used[re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), line.split()[1])] = "is a mount point"
+    for directory in map(os.path.realpath, directories):
+        targets = [os.path.realpath(path) for path in walk(directory) if os.path.islink(path)]
+        used.update(dict.fromkeys([directory] + targets, "is live data of the service"))
+    return used
+
+
+def reason(root, used):
+    # type: (str, Dict[str, str]) -> str
+    """Return why nothing at or below root may be removed, or ""."""
+    below = [path for path in used if (path + os.sep).startswith(root + os.sep)]
+    return "{0} {1}".format(plain(min(below)), used[min(below)]) if below else ""
+
+
+def _of_process(process):
+    # type: (str) -> List[str]
+    """Return the files that a process runs, has open or mapped, or names on its command line."""
+
+    def read():
+        # type: () -> str
+        links = ["exe", "cwd"] + ["fd/" + name for name in os.listdir(process + "/fd")]
+        mapped = re.findall(r" (/.*)", procfs.read(process + "/maps"))
+        return "\0".join(mapped + [_target(os.path.join(process, link)) for link in links])
+
+    arguments = [argument.rpartition("=")[2] for argument in procfs.read_text(process + "/cmdline").split("\0")]
+    try:
+        return arguments + procfs.as_owner(process, read).split("\0")
+    except EnvironmentError:  # it has exited, or is not ours to inspect
+        return arguments
+
+
+def _target(link):
+    # type: (str) -> str
+    try:
+        return os.readlink(link)
+    except OSError:  # closed since the listing
+        return ""

@@ -1,0 +1,173 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Measures and removes what verified changes left on a node. Safe to repeat after an interruption."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import fcntl
+import os
+import stat
+from collections import Counter
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, in_use, leftovers
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+
+try:
+    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RECORD = "cleanup.json"
+"""In the state directory: the changes whose backups were removed, and the service directories that those backups named."""
+
+
+def clean(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the result of node_cleanup. Raises FleetError, with that result, if the node still needs its backups."""
+    for path in [params["state_dir"]] + params["data_dirs"]:
+        if not os.path.isabs(path) or os.path.realpath(local(path)) == os.sep:
+            raise FleetError("'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path")
+    state_dir = os.path.realpath(local(params["state_dir"]))
+    if not os.path.isdir(state_dir):
+        return _result([], [], [])
+    try:
+        with _exclusive(state_dir):
+            return _clean(state_dir, params, check_mode)
+    except EnvironmentError as error:
+        raise FleetError("Cleanup failed: {0}".format(error), remedy="fix the cause and run cleanup again", reason="io")
+
+
+@contextlib.contextmanager
+def _exclusive(state_dir):
+    # type: (str) -> Iterator[None]
+    """Hold the flock that a run needs to take the node's lock. Unlike that lock, it ends with this process."""
+    descriptor = os.open(state_dir, os.O_RDONLY)
+    try:
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except EnvironmentError:
+            raise FleetError("Another run is using {0}".format(plain(state_dir)), remedy="wait for it to end", reason="blocked")
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _clean(state_dir, params, check_mode):
+    # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
+    directories = _service_directories(state_dir, params["data_dirs"])
+    items = leftovers.find(state_dir, directories)
+    _decide(items, state_dir, in_use.used_paths(directories), params["remove_newer_data"])
+    removable = [item for item in items if not item.kept]
+    # A rollback needs the backup, the snapshot and the staged package; losing any of them ends it.
+    backups = leftovers.backups(state_dir) if removable else []
+    intact = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
+    changes = [plain(os.path.basename(backup)) for backup in intact if "~" not in os.path.basename(backup)]
+    result = _result(removable, [item for item in items if item.kept], changes)
+    reasons = blockers.find(state_dir, params["accept"])
+    if reasons:
+        remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
+        facts = dict(result, changed=False, reason="blocked", blockers=reasons)
+        raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **facts)
+    if removable and not check_mode:
+        _record(state_dir, changes, directories, intact)
+        _remove(removable, backups)
+    return result
+
+
+def _service_directories(state_dir, given):
+    # type: (str, List[str]) -> List[str]
+    """Return the live directories. One that is a symbolic link appears twice: leftovers may be beside the link or its target."""
+    paths = {local(path) for path in given + read_json(os.path.join(state_dir, RECORD)).get("directories", [])}
+    paths = paths.union(*map(leftovers.service_directories, leftovers.backups(state_dir)))
+    split = [os.path.split(os.path.normpath(path)) for path in paths if os.path.isabs(path)]
+    paths = {os.path.join(os.path.realpath(parent), name) for parent, name in split if name}
+    return sorted(paths.union(map(os.path.realpath, paths)))
+
+
+def _decide(items, state_dir, used, remove_newer_data):
+    # type: (List[leftovers.Item], str, Dict[str, str], bool) -> None
+    """Give each item that must stay its reason."""
+    is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in (journal.NAME, "swap.json", RECORD))
+    for item in items:
+        if not is_state_dir:
+            item.kept = "no change is recorded in {0}".format(plain(state_dir))
+        item.kept = item.kept or in_use.reason(item.path, used)
+        if item.kind == leftovers.NEWER_DATA and not remove_newer_data:
+            item.kept = item.kept or "a rollback moved this data aside, and it may exist nowhere else"
+
+
+def _result(removable, kept, changes):
+    # type: (List[leftovers.Item], List[leftovers.Item], List[str]) -> Dict[str, Any]
+    links = Counter()  # type: Counter[Tuple[int, int]]
+    removed = [_measure(item, links) for item in removable]
+    return {
+        "changed": bool(removed),
+        "removed": removed,
+        "kept": [dict(_measure(item, links), reason=item.kept) for item in kept],
+        "bytes": sum(item["bytes"] for item in removed),
+        "freed_bytes": sum(item["freed_bytes"] for item in removed),
+        "rollback_removed": changes,
+    }
+
+
+def _measure(item, links):
+    # type: (leftovers.Item, Counter[Tuple[int, int]]) -> Dict[str, Any]
+    """Return the sizes of an item. A file's blocks are freed with its last hard link; links counts those seen so far."""
+    apparent = freed = 0
+    for path in (path for part in item.parts for path in leftovers.walk(part)):
+        info = os.lstat(path)
+        if not stat.S_ISREG(info.st_mode):
+            continue
+        apparent += info.st_size
+        if info.st_nlink > 1:
+            links[info.st_dev, info.st_ino] += 1
+        if info.st_nlink in (1, links[info.st_dev, info.st_ino]):
+            freed += info.st_blocks * 512
+    return {"kind": item.kind, "path": plain(item.path), "bytes": apparent, "freed_bytes": freed}
+
+
+def _record(state_dir, changes, directories, backups):
+    # type: (str, List[str], List[str], List[str]) -> None
+    """Withdraw the backups before the first file goes, so that no rollback starts on half of one."""
+    path = os.path.join(state_dir, RECORD)
+    known = read_json(path).get("changes", [])
+    write_json(path, {"changes": sorted(set(known + changes)), "directories": [plain(one) for one in directories]}, durable=True)
+    for backup in backups:
+        write_json(os.path.join(backup, CLEANED), {}, durable=True)
+
+
+def _remove(items, backups):
+    # type: (List[leftovers.Item], List[str]) -> None
+    for item in items:
+        for part in item.parts:
+            remove_entry(part)
+            if item.kind != "staged":
+                _remove_empty_parents(part, item.path)
+    for backup in backups:
+        if not any(map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))):
+            remove_entry(backup)
+        else:
+            # The next attempt renames a backup that has this directory, and deletes any other (copies.make_room).
+            make_folder(os.path.join(backup, "swap"))
+
+
+def _has_content(path):
+    # type: (str) -> bool
+    return not os.path.isdir(path) or bool(listed(path))
+
+
+def _remove_empty_parents(path, root):
+    # type: (str, str) -> None
+    while path != root and not listed(os.path.dirname(path)):
+        path = os.path.dirname(path)
+        os.rmdir(path)

@@ -1,0 +1,129 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_cleanup
+short_description: Remove the backups, snapshots and packages that verified changes left on a node
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Frees the disk space that upgrades and rollbacks of any product have pinned. Those changes cannot be rolled back afterwards.
+  - Fails without removing anything if the node is locked, or a change is unfinished or unverified.
+  - Never removes live data, migration state, mount points or files that a process uses.
+options:
+  state_dir:
+    description: The state directory of the node.
+    type: path
+    default: /var/lib/dbfleet
+  data_dirs:
+    description: Live data directories to look beside, in addition to those that the changes recorded.
+    type: list
+    elements: path
+    default: []
+  remove_newer_data:
+    description: Also remove the data that a rollback moved aside. It may exist nowhere else.
+    type: bool
+    default: false
+  accept:
+    description: With V(verification-partial), a change whose recorded comparison is partial counts as verified. Other ids are ignored.
+    type: list
+    elements: str
+    default: []
+attributes:
+  check_mode:
+    support: full
+    description: Returns the same listing and the same refusals, and removes nothing.
+  diff_mode:
+    support: none
+    description: See RV(removed).
+  platform:
+    support: full
+    platforms: posix
+    description: Runs on a Linux node, with Python 2.7 or 3.6 and newer, standard library only.
+"""
+
+EXAMPLES = r"""
+- name: Measure how much space a cleanup would free
+  dbfleet.upgrade.node_cleanup:
+  check_mode: true
+  register: cleanup
+"""
+
+RETURN = r"""
+removed:
+  description: What was removed; in check mode or with RV(blockers), what would be.
+  returned: success, or with RV(blockers)
+  type: list
+  elements: dict
+  contains:
+    kind:
+      description: V(backup), V(snapshot), V(staged), V(converted-shards), V(derived) or V(newer-data).
+      type: str
+    path:
+      description: The directory that holds it.
+      type: str
+    bytes:
+      description: Apparent size of its files.
+      type: int
+    freed_bytes:
+      description: Disk space that its removal frees. A hard-linked file counts for the entry that holds its last link.
+      type: int
+kept:
+  description: What stays, with the keys of RV(removed) and a C(reason).
+  returned: success, or with RV(blockers)
+  type: list
+  elements: dict
+bytes:
+  description: Total apparent size of RV(removed).
+  returned: success, or with RV(blockers)
+  type: int
+freed_bytes:
+  description: Total disk space that RV(removed) frees.
+  returned: success, or with RV(blockers)
+  type: int
+rollback_removed:
+  description: The changes that this cleanup makes impossible to roll back.
+  returned: success, or with RV(blockers)
+  type: list
+  elements: str
+  sample: [influxdb-1.8.10-1.12.4]
+blockers:
+  description: Why the node still needs its backups.
+  returned: when the node is locked, or a change is unfinished or unverified
+  type: list
+  elements: str
+reason:
+  description: V(blocked), V(path) for an invalid directory, or V(io).
+  returned: failure
+  type: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(
+        argument_spec={
+            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+            "data_dirs": {"type": "list", "elements": "path", "default": []},
+            "remove_newer_data": {"type": "bool", "default": False},
+            "accept": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    run(module, lambda: clean(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The controller's part of a cleanup: the check across a cluster, and the listing."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import names, size
+
+Facts = Mapping[str, Any]
+
+
+def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> str:
+    """Return why a host must keep its backups, or "". Rolling back one node of a cluster may need those of all."""
+    if not _is_ready(hostvars[name]):
+        return str(hostvars[name]["cleanup_survey"].get("msg") or "The node could not be inspected.")
+    cluster = _cluster(hostvars[name])
+    blocked = [
+        host for host in hosts if cluster and _cluster(hostvars[host]) == cluster and not _is_ready(hostvars[host])
+    ]
+    if not blocked:
+        return ""
+    return f"Nothing was removed: cleanup is blocked on {names(blocked)} in the same cluster. Fix that first."
+
+
+def cleanup_listing(result: Facts, dry: bool) -> list[str]:
+    """Return the result of node_cleanup as lines of text."""
+    verb = "would remove" if dry else "removed"
+    lines = [f"{verb} {item['kind']} {item['path']}: {_sizes(item)}" for item in result["removed"]]
+    lines += [
+        f"kept {item['kind']} {item['path']} ({size(item['bytes'])}): {item['reason']}" for item in result["kept"]
+    ]
+    lines.append(f"Total: {_sizes(result)}." if result["removed"] else "Nothing to remove.")
+    if result["rollback_removed"]:
+        lines.append(
+            f"Rollback {'would become' if dry else 'is now'} unavailable for {', '.join(result['rollback_removed'])}."
+        )
+    if any(item["kind"] == "newer-data" for item in result["kept"]):
+        lines.append("Entries of kind newer-data are removed only with cleanup_remove_newer_data=true.")
+    return lines
+
+
+def _sizes(item: Facts) -> str:
+    return f"{size(item['bytes'])}, frees {size(item['freed_bytes'])}"
+
+
+def _is_ready(facts: Facts) -> bool:
+    survey = facts.get("cleanup_survey") or {}
+    return "removed" in survey and "blockers" not in survey
+
+
+def _cluster(facts: Facts) -> str:
+    """Hosts of the group influxdb_enterprise form one cluster unless fleet_cluster says otherwise."""
+    implied = "influxdb_enterprise" if "influxdb_enterprise" in facts.get("group_names", ()) else ""
+    return str(facts.get("fleet_cluster") or implied)

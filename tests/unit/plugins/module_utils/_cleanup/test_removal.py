@@ -1,0 +1,212 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import os
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in_use, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node as host
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import keep, make_room
+
+CHANGE = "influxdb-1.8.10-1.12.4"
+BACKUP = "state/backup/" + CHANGE
+LEGACY = "state/backup/influxdb_legacy-0.7.3-0.8.3"
+SAME = {"level": "points", "before": {"values": 1}, "after": {"values": 1}, "differences": []}
+LIVE = "data/db/rp/1/1.tsm"
+DISPOSABLE = [
+    BACKUP + "~run-1/files/influxdb.conf",
+    BACKUP + "/snapshots/1/meta/meta.db",
+    "state/backup/influxdb_enterprise_1_2-1.2.2-1.2.5~run-1/files/x",
+    "state/stage/influxdb.deb",
+    "data.dbfleet-snapshots/x/db/rp/1/1.tsm",
+    "data.dbfleet-aside/db/_series-2/00/0000",
+    "data.dbfleet-aside/db/rp/1/index/0/L0.tsl",
+    "data.dbfleet-aside/db/rp/1/fields.idxl",
+]
+NEWER = [
+    BACKUP + "/swap.1/aside-1/0/meta.db",
+    "data.dbfleet-newer-1/db/rp/2/1.tsm",
+    "data.dbfleet-aside-1/00001/CURRENT",
+    "data.dbfleet-aside/db/rp/9/1.tsm",
+    "data.dbfleet-aside/db/rp/9/fields.idx",
+    "data.dbfleet-aside/db/rp/10",
+    "data.dbfleet-aside/db/_series-3/4/1.tsm",
+]
+FOREIGN = ["state/transfer/finished.json", "state/influxdb_to_enterprise.json", "state/backup/mine-2024-01/x", "data2.dbfleet-newer-1/x"]
+
+
+class Node(object):
+    """A node after a verified upgrade."""
+
+    def __init__(self, root):
+        self.root = root
+        self.write(LIVE, "x" * 50000)
+        self.write("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "swapped"})
+        self.write(BACKUP + "/swap/before.json", {"folders": [{"path": self.path("data"), "below": True}]})
+        self.write(BACKUP + "/fingerprint.json")
+        self.write(BACKUP + "/proved.json", SAME)
+
+    def path(self, name):
+        return str(self.root.join(name))
+
+    def write(self, name, content="x"):
+        self.root.join(name).write(json.dumps(content), ensure=True)
+
+    def files(self):
+        return {path.relto(self.root) for path in self.root.visit() if path.isfile()}
+
+    def clean(self, check_mode=False, **options):
+        usual = {"state_dir": self.path("state"), "data_dirs": [], "remove_newer_data": False, "accept": []}
+        return removal.clean(dict(usual, **options), check_mode)
+
+
+@pytest.fixture
+def node(tmpdir):
+    return Node(tmpdir)
+
+
+def test_removes_leftovers_and_newer_data_only_on_request(node):
+    for name in DISPOSABLE + NEWER + FOREIGN:
+        node.write(name)
+    before = node.files()
+    listing = node.clean(check_mode=True)
+    assert (node.files(), listing["rollback_removed"]) == (before, [CHANGE])
+    assert node.clean() == listing
+    permanent = set(FOREIGN + [LIVE, "state/swap.json", "state/cleanup.json"])
+    assert node.files() == permanent.union(NEWER, [BACKUP + "/cleaned.json"])
+    assert not node.clean()["changed"]
+    assert node.clean(remove_newer_data=True)["kept"] == []
+    assert node.files() == permanent
+    assert sorted(os.listdir(node.path(""))) == ["data", "data2.dbfleet-newer-1", "state"]
+
+
+def test_newer_metadata_survives_the_next_attempt(node):
+    node.write(NEWER[0])
+    node.clean()
+    make_room(node.path(BACKUP), "run-2")
+    assert NEWER[0].replace(CHANGE, CHANGE + "~run-2") in node.files()
+
+
+def test_new_backup_in_a_cleaned_directory_offers_a_rollback_again(node):
+    node.write(NEWER[0])
+    node.clean()
+    keep([], node.path(BACKUP + "/files"))
+    assert host.backups(node.path("state/backup")) == [CHANGE]
+
+
+def test_space_is_freed_only_with_the_last_hard_link(node):
+    for number in "12":
+        os.makedirs(node.path(BACKUP + "/snapshots/" + number))
+        os.link(node.path(LIVE), node.path(BACKUP + "/snapshots/" + number + "/1.tsm"))
+    info = os.stat(node.path(LIVE))
+    snapshot = node.clean(check_mode=True)["removed"][1]
+    assert (snapshot["bytes"], snapshot["freed_bytes"]) == (2 * info.st_size, 0)
+    os.remove(node.path(LIVE))
+    assert node.clean()["removed"][1]["freed_bytes"] == info.st_blocks * 512
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "message"),
+    [
+        ("state/lock", {"run_id": "r1"}, "locked by run r1"),
+        ("state/swap.json", {"id": CHANGE, "finished": False}, "is unfinished"),
+        ("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "failed"}, "is unfinished"),
+        ("state/installer.json", {"id": "c", "steps": {"uninstall": "ended"}}, "is unfinished"),
+        ("state/maintenance.json", {}, "unfinished or unverified"),
+        ("state/influxdb_legacy.json", {}, "is unfinished"),
+        ("state/cloudant_lb_out.json", {}, "out of service"),
+        ("state/influxdb_enterprise_out.json", {}, "drained"),
+        (BACKUP + "/proved.json", None, "is not verified"),
+        (BACKUP + "/proved.json", "damaged", "not fully verified"),
+        (BACKUP + "/proved.json", dict(SAME, skipped=["shard 7"]), "Not compared: shard 7"),
+        (LEGACY + "/swap/before.json", {}, "rollback of influxdb_legacy-0.7.3-0.8.3 is not verified"),
+    ],
+)
+def test_refuses_while_the_backups_are_needed(node, name, content, message):
+    node.write(name, content)
+    if content is None:
+        os.remove(node.path(name))
+    before = node.files()
+    with pytest.raises(FleetError, match=message):
+        node.clean(remove_newer_data=True)
+    assert node.files() == before
+
+
+def test_partial_comparison_can_be_accepted(node):
+    node.write(BACKUP + "/proved.json", dict(SAME, skipped=["shard 7"]))
+    assert node.clean(accept=["verification-partial"])["changed"]
+
+
+def test_verified_legacy_rollback_is_removed(node):
+    node.write(LEGACY + "/swap/before.json", {})
+    node.write(LEGACY + "/fingerprint.json")
+    node.write("state/journal.jsonl", {"phase": "rollback", "status": "ok"})
+    node.clean()
+    assert os.listdir(node.path("state/backup")) == []
+
+
+def test_legacy_migration_keeps_its_proof_but_offers_no_rollback(node):
+    node.write(LEGACY + "/proved.json", SAME)
+    node.clean()
+    assert LEGACY + "/proved.json" in node.files()
+    assert host.backups(node.path("state/backup")) == []
+
+
+def test_original_shards_stay_until_their_conversion_is_verified(node):
+    node.write("data.dbfleet-b1/db/rp/1")
+    assert node.clean()["kept"][0]["reason"] == "the shard conversion is not verified"
+    node.write("data.dbfleet-b1/converted.json", {"shards": {"db/rp/1": []}})
+    node.clean()
+    assert not os.path.exists(node.path("data.dbfleet-b1"))
+
+
+def test_snapshot_links_lead_only_to_snapshot_directories(node):
+    node.write("other.dbfleet-snapshots/x/1.tsm")
+    for number, target in enumerate(["data", "other.dbfleet-snapshots/x"]):
+        node.root.ensure_dir(BACKUP, "snapshots", str(number)).join("data").mksymlinkto(node.path(target))
+    node.clean()
+    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json"}
+
+
+def test_open_files_and_targets_of_live_links_stay(node):
+    used = ["state/stage/influxdb.conf", "data.dbfleet-newer-1/db/rp/2/1.tsm"]
+    for name in used:
+        node.write(name)
+    os.symlink(node.path("data.dbfleet-newer-1/db/rp/2"), node.path("data/db/rp/2"))
+    with open(node.path(used[0]), "rb"):
+        node.clean(remove_newer_data=True)
+    assert node.files().issuperset(used)
+
+
+def test_mount_points_are_in_use(tmpdir):
+    tmpdir.join("mounts").write("/dev/sdb /state/my\\040backup/data ext4 rw 0 0\n")
+    used = in_use.used_paths([], str(tmpdir))
+    assert in_use.reason("/state/my backup", used) == "/state/my backup/data is a mount point"
+    assert in_use.reason("/state/my", used) == ""
+
+
+def test_interrupted_cleanup_offers_no_rollback_and_resumes(node, monkeypatch):
+    node.write("data.dbfleet-snapshots/x/1.tsm")
+    monkeypatch.setattr(removal, "remove_entry", os.unlink)  # fails at the first directory
+    with pytest.raises(FleetError, match="Cleanup failed"):
+        node.clean()
+    assert host.backups(node.path("state/backup")) == []
+    monkeypatch.undo()
+    node.clean()
+    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json"}
+
+
+def test_wrong_state_directory_loses_nothing(node):
+    node.write("srv/stage/site.html")
+    assert not node.clean(state_dir=node.path("srv"))["changed"]
+    assert not node.clean(state_dir=node.path("absent"))["changed"]
+    with pytest.raises(FleetError, match="absolute path"):
+        node.clean(state_dir="state")
