@@ -98,7 +98,7 @@ def objection(record, accept=()):
 
 def _uncovered(counts):
     # type: (Mapping[str, Any]) -> str
-    covered, buckets = counts.get("covered", True), counts.get("buckets")
+    covered, buckets = counts.get("covered", True), counts.get("buckets", "")
     if _is_number(covered) and _is_number(buckets):
         return "%d of %d parts of the data" % (buckets - covered, buckets) if covered < buckets else ""
     # Callers of fleet_report may also give a fraction, a boolean or a word.

@@ -146,3 +146,14 @@ def test_a_data_node_that_is_away_while_data_is_copied_has_it_later(server: Serv
     assert server.state().split() == ["active", "enabled"]
     server.cluster.sh("data2", "systemctl start influxdb")
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
+
+
+def test_partial_comparison_stops_the_source_only_if_accepted(server: Server) -> None:
+    partial = {"influxdb_to_enterprise_finish": True, "influxdb_fingerprint_row_budget": 10}
+    run = server.move(**partial).wait()
+    assert (run.code != 0, run.statuses()) == (True, {"old1": "unverified"}), run.text
+    assert server.state().split() == ["active", "enabled"]
+    accepted = server.move(fleet_accept=["verification-partial"], **partial).wait()
+    assert accepted.code == 0, accepted.text
+    assert "only partly compared, which was accepted" in accepted.report["verdict"]
+    assert server.state().split() == ["inactive", "disabled"]
