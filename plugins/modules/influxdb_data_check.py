@@ -15,13 +15,20 @@ short_description: Check the files of a running InfluxDB for damage that a resta
 version_added: 0.1.0
 description:
   - Checks every block of every TSM file, the tombstones, the WAL, C(meta.db), and the headers of tsi1 indexes and series files.
-  - Then queries each series and field of each shard, to learn what the running version does not serve.
+  - Then queries the series and fields, to learn what the running version does not serve.
   - Runs on the node at low I/O priority and needs only Python there. The database C(_internal) is not checked.
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_data
   - dbfleet.upgrade.influxdb_folders
+options:
+  query_all:
+    description:
+      - Query each series and field in every shard. By default, a name that one shard served is queried in other shards only if their index
+        files could lack it. That misses a field that is stored with conflicting types in one shard.
+    type: bool
+    default: false
 seealso:
   - module: dbfleet.upgrade.influxdb_data_verify
 """
@@ -75,7 +82,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.che
 
 def main():
     # type: () -> None
-    module = AnsibleModule(job.ARGUMENTS, supports_check_mode=True)
+    module = AnsibleModule(dict(job.ARGUMENTS, query_all={"type": "bool", "default": False}), supports_check_mode=True)
     job.lower_io_priority()
     run(module, lambda: Check(module.params).run())
 

@@ -16,7 +16,7 @@ version_added: 0.1.0
 description:
   - Compares the server's files with the snapshots that M(dbfleet.upgrade.node_swap) took. A shard either has the same files, by checksum,
     or is compared value by value.
-  - Queries each series and field of each shard, and each tag value of a tsi1 index, within the server's query limits.
+  - Queries each series and field of each shard, and the tags of a tsi1 index, within the server's query limits.
   - What clients and retention changed after the start is reported in the notes and is not a difference.
   - Differences do not fail the task. Runs on the node at low I/O priority and needs only Python there.
 author:

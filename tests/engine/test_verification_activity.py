@@ -160,6 +160,21 @@ def test_data_that_was_not_served_before_does_not_fail_the_change(server, small,
     assert "already not served" in record["notes"][-1]
 
 
+@pytest.mark.parametrize("index", ["tsi1"])
+def test_a_field_that_one_shard_did_not_serve_before_does_not_fail_the_change(server, change):
+    server.query("CREATE DATABASE db")
+    for moment in (0, 10**18):
+        server.write("db", f"m a=1,hidden=1 {moment}")
+    server.flush()
+    server.stop()
+    fields = server.data_dir / "db/autogen/1/fields.idx"
+    fields.write_bytes(fields.read_bytes().replace(b"hidden", b"hiddeN"))
+    server.start()
+    assert 'field "hidden"' in change.check()["unserved"][0]
+    change.restart()
+    assert_same(change.verify())
+
+
 @pytest.mark.parametrize("level", ["series", "metadata"])
 def test_lower_levels_say_that_values_were_not_compared(small, change, level):
     change.check(level=level)

@@ -249,7 +249,14 @@ def test_a_missing_snapshot_is_not_a_verification(change, corrections):
     assert "has no snapshot" in objection(change.verify())
 
 
-def test_a_tag_that_selects_foreign_series_differs(server, change):
+@pytest.mark.parametrize(
+    ("others", "expected"),
+    [
+        ("", """"env"='aaaa' selects the series "m,env=bbbb"""),
+        ("cdefghijk", """^.{0}[bj]/ selects the series "m,env=aaaa"""),
+    ],
+)
+def test_a_tag_that_selects_foreign_series_differs(server, change, others, expected):
     """The series file is changed under an index that has reached .tsi files, so ids and tags no longer match."""
 
     def swap_ids():
@@ -264,8 +271,8 @@ def test_a_tag_that_selects_foreign_series_differs(server, change):
     server.config["data"].update({"index-version": "tsi1", "max-index-log-file-size": 1})
     server.restart()
     server.query("CREATE DATABASE db")
-    server.write("db", [f"m,env={env},n={number} v=1 1" for env in ("aaaa", "bbbb") for number in range(50)])
+    server.write("db", [f"m,env={env},n={number} v=1 1" for env in ("aaaa", "bbbb", *others) for number in range(50)])
     server.flush()
     assert change.check()["unserved"] == []
     change.restart(swap_ids)
-    assert """the condition "env"='aaaa' selects the series "m,env=bbbb""" in "\n".join(change.verify()["differences"])
+    assert expected in "\n".join(change.verify()["differences"])

@@ -12,17 +12,23 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, placement, serving
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import ScreeningProbes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 class Check(job.Job):
     """What influxdb_data_check does. Its baseline tells the verification what was already wrong before the change."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        super(Check, self).__init__(params)
+        self._served = set()  # type: Set[Any]
 
     def begin(self):
         # type: () -> List[str]
@@ -69,10 +75,23 @@ class Check(job.Job):
                 raise live.incomplete[0]
             for name in shards.names(live.data_dir, ".tsm.bad"):
                 self.state["unserved"].append("The server set {0} aside as corrupt".format(plain(os.path.join(live.data_dir, name))))
-            unserved = self.unserved(path, live) if self.params["level"] != "metadata" else {}
+            unserved = self.unserved(path, live) if self._may_be_unserved(path, live) else {}
         if unserved:
             self.state["baseline"]["unserved"][path] = {name: len(failures) for name, failures in unserved.items()}
             self.state["unserved"].append("Shard {0}, {1}".format(path, serving.describe(unserved[min(unserved)][0])))
+
+    def _may_be_unserved(self, path, live):
+        # type: (str, shards.Shard) -> bool
+        if self.params["level"] == "metadata":
+            return False
+        if self.params.get("query_all"):
+            return True
+        probes = ScreeningProbes(live, self._served)
+        queries = self.queries(path).run(probes)
+        if queries.failures or queries.limited:
+            return True
+        self._served |= probes.names
+        return False
 
     def policy(self, path):
         # type: (str) -> None

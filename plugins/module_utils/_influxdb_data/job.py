@@ -31,6 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data imp
     snapshot,
     tag_index,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names, unless_removed
 
@@ -138,10 +139,16 @@ class Job(object):
         """The newest shards come first, while clients have changed them least."""
         self.state.update(skipped=[], unqueryable=0)
         shards = sorted(self.begin(), key=lambda path: int(os.path.basename(path)))
-        indexed = {os.path.dirname(path) for path in shards if os.path.isdir(os.path.join(self.dirs["data"], local(path), "index"))}
+        indexed = {os.path.dirname(path) for path in shards if self._has_series_ids(local(path))}
         sizes = [self._size(local(path)) for path in shards]
         self.state["todo"] = [[path, None] for path in sorted(indexed)] + [list(pair) for pair in zip(shards, sizes)]
         self.state["progress"] = {"shards_total": len(shards), "shards_done": 0, "bytes_total": sum(sizes), "bytes_done": 0}
+
+    def _has_series_ids(self, path):
+        # type: (str) -> bool
+        """Whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
+        wanted = (os.path.join(path, "index"), os.path.join(path.split(os.sep)[0], "_series"))
+        return all(os.path.isdir(os.path.join(self.dirs["data"], one)) for one in wanted)
 
     def _size(self, path):
         # type: (str) -> int
@@ -184,6 +191,10 @@ class Job(object):
 
         return persistent(look) if self.uses_meta_db() else []
 
+    def queries(self, path):
+        # type: (str) -> serving.ShardQueries
+        return serving.ShardQueries(self.api, *to_text(path).split(os.sep)[:2])
+
     def unserved(self, path, live):
         # type: (str, Shard) -> Dict[str, List[serving.Failure]]
         """Return, by measurement, the stored values that the server does not return although no client is changing them."""
@@ -204,7 +215,7 @@ class Job(object):
     def _failures(self, path, view, is_first):
         # type: (str, Shard, bool) -> List[Any]
         """Pair each failure with how often the WAL mentions its timestamp, so that a point that clients keep rewriting does not persist."""
-        queries = serving.ShardQueries(self.api, *to_text(path).split(os.sep)[:2]).run(view)
+        queries = self.queries(path).run(Probes(view))
         if is_first:
             self.state["unqueryable"] += queries.unqueryable
             self.state["skipped"] += ["whether the server returns shard {0} ({1})".format(path, error) for error in queries.limited]
@@ -219,10 +230,10 @@ class Job(object):
 
     def wrong_tags(self, path):
         # type: (str) -> Dict[str, str]
-        """Return an example for each measurement of a retention policy in which a tag selects a foreign series."""
+        """Return an example for each tag key of a retention policy that selects a foreign series."""
         examples = {}  # type: Dict[str, str]
 
-        def measurements():
+        def tag_keys():
             # type: () -> List[str]
             try:
                 found = tag_index.wrong_selections(self.api, *to_text(path).split(os.sep))
@@ -231,7 +242,7 @@ class Job(object):
             examples.update(found)
             return list(found)
 
-        wrong = {name: examples[name] for name in persistent(measurements)}
+        wrong = {name: examples[name] for name in persistent(tag_keys)}
         error = wrong.pop("", None)
         if error and os.path.isdir(os.path.join(self.dirs["data"], local(path))):
             self.state["skipped"].append("the tag index of {0} ({1})".format(plain(path), error))

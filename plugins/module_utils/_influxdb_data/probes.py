@@ -12,8 +12,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import os
 import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
 
 try:
@@ -41,7 +44,8 @@ class Probes(object):
 
     def __iter__(self):
         # type: () -> Iterator[Probe]
-        current, measurement, points = b"", b"", {}  # type: bytes, bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]
+        current, measurement, needs_series = b"", b"", False
+        points = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
         has_several = len(self._shard.files) > 1 or not self._shard.is_immutable()
         for key, parts in self._shard.columns():
             series, _separator, field = key.partition(keys.SEPARATOR)
@@ -49,15 +53,25 @@ class Probes(object):
                 for probe in self._of_series(current, points):
                     yield probe
                 current, measurement, points = series, keys.COMMA.split(series, maxsplit=1)[0], {}
-            if not points or (measurement, field) not in self._fields:
+                needs_series = self._needs_series(series)
+            if needs_series or ((measurement, field) not in self._fields and self._needs_field(measurement, field)):
                 point = column.first_point(parts)
                 if point:
                     points.setdefault((point[0], True), {})[field] = point[1]
                     self._fields.add((measurement, field))
+                    needs_series = False
             for time, value in self._of_new_sources(parts) if has_several else ():
                 points.setdefault((time, False), {})[field] = value
         for probe in self._of_series(current, points):
             yield probe
+
+    def _needs_series(self, series):
+        # type: (bytes) -> bool
+        return True
+
+    def _needs_field(self, measurement, field):
+        # type: (bytes, bytes) -> bool
+        return True
 
     def _of_new_sources(self, parts):
         # type: (List[Any]) -> List[Tuple[int, Any]]
@@ -74,6 +88,8 @@ class Probes(object):
         # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]
         if len(self._fields) > REMEMBERED_FIELDS:
             self._fields.clear()
+        if not points:
+            return []
         if UNSPEAKABLE.search(series.decode("utf-8", "replace")):
             self.unqueryable += 1
             return []
@@ -86,3 +102,49 @@ class Probes(object):
             self.unqueryable += len(stored) - len(values)
             found += [Probe(series, measurement.decode("utf-8"), tags, time, values, is_first)] if values else []
         return found
+
+
+class ScreeningProbes(Probes):
+    """The fewer probes that reveal whether a shard has data that a restart would not serve either.
+
+    That can only be because of a name, or of an index on disk. So a name that an earlier shard served (in the set served) is left out,
+    unless the series is in a tsi1 index or the field is missing from fields.idx. names: what was not left out.
+    """
+
+    def __init__(self, shard, served):
+        # type: (Any, Set[Any]) -> None
+        super(ScreeningProbes, self).__init__(shard)
+        self.names = set()  # type: Set[Any]
+        self._served = served
+        self._is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
+        self._field_index = _read_field_index(os.path.join(shard.data_dir, "fields.idx"))
+
+    def _needs_series(self, series):
+        # type: (bytes) -> bool
+        return self._is_tsi1 or self._is_new(series) or not self._fields
+
+    def _needs_field(self, measurement, field):
+        # type: (bytes, bytes) -> bool
+        entry = bytes(bytearray([len(field) & 255])) + field + b"\x10"
+        if self._is_new((measurement, field)) or entry not in self._field_index.get(measurement, b""):
+            return True
+        self._fields.add((measurement, field))
+        return False
+
+    def _is_new(self, name):
+        # type: (Any) -> bool
+        if name in self._served:
+            return False
+        if len(self.names) + len(self._served) < REMEMBERED_FIELDS:
+            self.names.add(name)
+        return True
+
+
+def _read_field_index(path):
+    # type: (str) -> Dict[bytes, bytes]
+    """Return the protobuf message of each measurement in fields.idx. It starts with the name; each field is a name and a type."""
+    try:
+        messages = [value for _number, _kind, value in metastore.fields(metastore.content_of(path)[4:])]
+        return {next(metastore.fields(message))[2]: message for message in messages if message}
+    except (FleetError, ValueError, TypeError):
+        return {}

@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe, Probes  # noqa: F401 (Probe is read by type comments)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe, Probes  # noqa: F401 (read by type comments)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
@@ -56,9 +56,8 @@ class ShardQueries(object):
         self._failed = collections.Counter()  # type: Dict[str, int]
         self._tag, self._field = (u"::tag", u"::field") if api.version >= [1, 0] else (u"", u"")
 
-    def run(self, shard):
-        # type: (Any) -> ShardQueries
-        probes = Probes(shard)
+    def run(self, probes):
+        # type: (Probes) -> ShardQueries
         wanted = (probe for probe in probes if self._is_wanted(probe.measurement))
         for batch in iter(lambda: list(itertools.islice(wanted, self._size)), []):
             self._query(batch)

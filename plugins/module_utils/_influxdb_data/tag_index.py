@@ -2,66 +2,72 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Verifies that each tag value selects only series that have it.
+"""Verifies that a condition on a tag selects only series that meet it.
 
 A tsi1 index refers to series by their ids in the series file. If the two get out of step, a tag selects unrelated series. The other
 direction, that each series is selected by its own tags, is covered by the queries of each shard.
+
+Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups that cover them all.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible.module_utils.common.text.converters import to_bytes, to_native
+import re
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STATEMENTS_PER_REQUEST = 200
+GROUPS = 8
+SAMPLE = 200
+POSITIONS = 64
 
 
 def wrong_selections(api, database, policy):
     # type: (Any, str, str) -> Dict[str, str]
-    """Return an example for each measurement in which a tag selects a foreign series. Raises QueryFailed."""
-    found = {}  # type: Dict[str, str]
-    for measurement in [row["name"] for row in api.query(u"SHOW MEASUREMENTS", database) if not UNSPEAKABLE.search(row["name"])]:
-        source = u"{0}.{1}".format(quote(policy), quote(measurement))
-        listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY =~ /./".format(source), database)
-        tags = [pair for _statement, series in listing for pair in series.get("values") or [] if not UNSPEAKABLE.search(u"".join(pair))]
-        for start in range(0, len(tags), STATEMENTS_PER_REQUEST):
-            example = _first_wrong(api, database, source, tags[start : start + STATEMENTS_PER_REQUEST])
-            if example:
-                found[to_native(measurement)] = example
+    """Return an example for each tag key that selects a foreign series. Raises QueryFailed."""
+    source, found = quote(policy) + u"./.*/", {}
+    for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNSPEAKABLE.search(row["tagKey"])}:
+        listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database)
+        sample = {row[1] for _statement, series in listing for row in series.get("values") or [] if not UNSPEAKABLE.search(row[1])}
+        for condition, pattern in groups(sample):
+            # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
+            selected = api.series(u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database)
+            foreign = next((row[0] for _n, one in selected for row in one.get("values") or [] if not _meets(row[0], key, pattern)), None)
+            if foreign:
+                found[to_native(key)] = to_native(u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign))
                 break
     return found
 
 
-def _first_wrong(api, database, source, tags):
-    # type: (Any, str, str, List[List[str]]) -> str
-    text = u";".join(u"SHOW SERIES FROM {0} WHERE {1}::tag={2}".format(source, quote(name), literal(value)) for name, value in tags)
-    try:
-        for statement, series in api.series(text, database):
-            name, value = tags[statement]
-            for row in series.get("values") or []:
-                if not _has_tag(to_bytes(row[0]), to_bytes(name), to_bytes(value)):
-                    return to_native(u'the condition {0}={1} selects the series "{2}"'.format(quote(name), literal(value), row[0]))
-    except QueryFailed as failure:
-        if len(tags) == 1 or not failure.is_limit:
-            raise
-        half = len(tags) // 2
-        return _first_wrong(api, database, source, tags[:half]) or _first_wrong(api, database, source, tags[half:])
-    return ""
+def groups(sample):
+    # type: (Set[str]) -> List[Tuple[str, str]]
+    """Return conditions in InfluxQL, each with the regular expression that a selected value must match.
+
+    A few values are queried one by one. More are grouped by the character at the position where the sample varies most.
+    """
+    if len(sample) <= GROUPS:
+        return [(u"=" + literal(value), re.escape(value) + u"$") for value in sorted(sample)]
+    columns = [sorted(set(re.findall(u"[0-9A-Za-z]", u"".join(value[at : at + 1] for value in sample)))) for at in range(POSITIONS)]
+    at = max(range(POSITIONS), key=lambda position: len(columns[position]))
+    classes = [u"".join(columns[at][start::GROUPS]) for start in range(1, min(GROUPS, len(columns[at])))]
+    patterns = [u"(?s)^.{{{0}}}[{1}]".format(at, characters) for characters in classes]
+    rest = u"(?s)^.{{{0}}}{1}".format(at, u"[^{0}]".format(u"".join(classes)) if classes else u".")
+    patterns.append(rest + (u"|^.{{1,{0}}}$".format(at) if at else u""))
+    return [(u"=~/{0}/".format(pattern), pattern) for pattern in patterns]
 
 
-def _has_tag(series, name, value):
-    # type: (bytes, bytes, bytes) -> bool
-    """Versions differ in how SHOW SERIES escapes backslashes, so they are ignored."""
-    tags = [(key.replace(b"\\", b""), text.replace(b"\\", b"")) for key, text in keys.parse_series(series)[1]]
-    return (name.replace(b"\\", b""), value.replace(b"\\", b"")) in tags
+def _meets(series, key, pattern):
+    # type: (str, str, str) -> bool
+    """The key of a series with a literal backslash is ambiguous, so it passes."""
+    tags = dict(keys.parse_series(to_bytes(series))[1])
+    return bool(re.match(pattern, to_text(tags.get(to_bytes(key), b""))) or re.search(r"\\(?![ ,=])", series))

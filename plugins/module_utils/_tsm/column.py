@@ -67,7 +67,7 @@ class FileBlock(Block):
     def __init__(self, source, entry, deleted):
         # type: (Any, Tuple[int, ...], List[Any]) -> None
         self.first, self.last, self._offset, self._size = entry
-        self.deleted = [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
+        self.deleted = deleted and [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
         self._source = source
         self._decoded = None  # type: Any
 
@@ -86,7 +86,7 @@ class FileBlock(Block):
 
     def first_value(self):
         # type: () -> Any
-        return self._parse(lambda content: encoding.decode(content, 1)[1][0])
+        return self._parse(encoding.first_value)
 
     def _parse(self, parser):
         # type: (Callable[[bytearray], Any]) -> Any
@@ -171,6 +171,10 @@ def count(overlapping, start, end):
 def first_point(column):
     # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
     """Return the earliest timestamp and its value; None if everything is deleted."""
+    source, data, tombstones = column[0]
+    if len(column) == 1 and source is not None and not tombstones and len(data) == ENTRY.size:
+        block = FileBlock(source, ENTRY.unpack(data), [])
+        return block.first, block.first_value()
     if not any(part[2] for part in column):
         earliest = sorted(blocks(column), key=lambda block: (block.first, -block.rank))
         return (earliest[0].first, earliest[0].first_value()) if earliest else None

@@ -56,6 +56,19 @@ def decode(block, limit=MAX_POINTS):
     return times, values
 
 
+def first_value(block):
+    # type: (bytearray) -> Any
+    """Return the first value. Every numeric encoding stores it uncompressed."""
+    length, at = varint(block, 1)
+    at += length
+    if block[0] == FLOAT:
+        return struct.unpack(">d", bytes(block[at + 1 : at + 9]))[0]
+    if block[0] == INTEGER:
+        zigzag = struct.unpack(">Q", bytes(block[at + 1 : at + 9]))[0]
+        return zigzag >> 1 ^ -(zigzag & 1)
+    return DECODERS[block[0]](block[at:], 1)[0]
+
+
 def _words(data, most):
     # type: (bytearray, int) -> Tuple[int, ...]
     number = min(len(data) // 8, most)

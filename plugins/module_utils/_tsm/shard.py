@@ -135,6 +135,9 @@ class Shard(object):
     def columns(self):
         # type: () -> Iterator[Tuple[bytes, List[Any]]]
         """Yield each key with its column, in key order."""
+        if len(self.files) == 1 and self.is_immutable():
+            only = self.files[0]
+            return ((key, [(only, entries, b"")]) for key, entries in only.index())
         streams = [self._parts(source) for source in self.files]
         if not self._log.is_empty():
             streams.append((key, (None, log, b"")) for key, log in self._log.items())

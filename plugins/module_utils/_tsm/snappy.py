@@ -19,6 +19,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 def varint(data, at):
     # type: (bytearray, int) -> Tuple[int, int]
     """Return the unsigned varint at a position, and the position after it."""
+    if data[at] < 128:
+        return data[at], at + 1
     value = shift = 0
     while shift < 70:
         byte = data[at]

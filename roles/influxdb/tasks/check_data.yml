@@ -13,6 +13,8 @@
     timeout: "{{ influxdb_timeout }}"
     level: "{{ fleet_verify_level }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
+    # What an earlier attempt found unserved must not fail this one again.
+    query_all: "{{ influxdb_subject.state.unproved | length > 0 or 'data-missing' in fleet_accept }}"
   register: __influxdb_data
 
 - name: Record the data findings and choose the verification method
