@@ -68,7 +68,7 @@ FUNCTIONS = {
         "without",
     ),
     "_node.checks": ("speaking_against",),
-    "_node.installation": ("of_installation",),
+    "_node.installation": ("of_conffiles", "of_installation"),
     "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),
 }
 

@@ -118,6 +118,11 @@ node:
           (of dpkg, for example C(install ok installed) or C(install ok half-configured)).
         - C(conffiles), a list of C(path) and C(modified), which is null where it cannot be told, as for a file that was removed.
       type: dict
+    unprotected_conffiles:
+      description:
+        - Lists of paths by package name. These configuration files may be edited, but a rebuilt package recorded them as unedited, so
+          the next package update would replace them. Covers O(package), O(others) and the packages staged in O(state_dir).
+      type: dict
     service:
       description:
         - C(name), C(unit), C(manager) (systemd, sysv or runit), C(exists), C(active), C(enabled), C(pid), C(exec) (the command of the unit,

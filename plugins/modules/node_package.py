@@ -17,7 +17,7 @@ description:
   - Brings the package of one release into a folder of the node, from the first source that has it. It is the new release to install,
     or the old one to go back to.
   - Every package is proved. Name, version and architecture are the ones asked for, and its content can be read to the end. Of one
-    made from the installed files, every file, the program among them, equals the installed one.
+    made from the installed files, every file except changed configuration files equals the installed one.
   - A package that is there already, as its note tells (C(.json) beside it, with the digest), is used again.
   - Run in check mode it answers, without any effect, whether and from where the package can be had.
   - Debian packages, and rpm packages where rpm has installed the one of that name.
@@ -44,9 +44,9 @@ options:
       - V(cache) is what apt keeps of its downloads in C(/var/cache/apt/archives), or yum, dnf and zypper below C(/var/cache).
       - V(repository) is a download from the node's own repositories, with the lists as they are, by C(apt-get), C(dnf), C(yum) or
         C(zypper).
-      - V(installed) makes the package anew from the installed files and the records of dpkg or rpm. Configuration files are packed as they
-        are now.
-        Configuration files that were removed, and documentation that the system keeps off the disk, are left out.
+      - V(installed) makes the package anew from the installed files and the records of dpkg or rpm. An edited configuration file is packed
+        with a blank line appended, and a deleted one as a blank line, so that both still count as changed after the installation.
+        Documentation that the system keeps off the disk is left out.
     type: list
     elements: str
     choices: [file, cache, repository, installed]

@@ -9,18 +9,16 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import glob
-import hashlib
 import io
 import os
 import re
 import shutil
 import stat
-import subprocess
-import tarfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import deb_file, node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_deb import DebConffiles, listed_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import DISPENSABLE
 
 try:
@@ -48,6 +46,7 @@ class Debs(object):
         self.run = run
         self.root = root
         self.cache = cache
+        self.conffiles = DebConffiles(run, root)
 
     # What a file holds
 
@@ -69,9 +68,7 @@ class Debs(object):
     def members(self, path):
         # type: (str) -> Dict[str, str]
         """Return the regular files and hard links of a package: path -> sha256 (of a link: that of what it links to)."""
-        found = {}  # type: Dict[str, str]
-        _each_member(path, lambda archive, member: _digest_member(archive, member, found))
-        return found
+        return deb_file.members(path)
 
     def unpack(self, path, folder):
         # type: (str, str) -> None
@@ -89,7 +86,7 @@ class Debs(object):
         """Return what a package says of itself beside its name: installed_size in bytes, relations, files, conffiles."""
         listed = self.run(["dpkg-deb", "-I", path, "conffiles"])
         conffiles = [line.strip() for line in listed.out.splitlines() if line.startswith("/")] if listed.rc == 0 else []
-        files, texts = _contents(path, conffiles)
+        files, texts = deb_file.contents(path, conffiles)
         size = self.run(["dpkg-deb", "-f", path, "Installed-Size"]).out.strip()
         relations = self.run(["dpkg-deb", "-f", path] + RELATIONS).out
         return {
@@ -138,7 +135,8 @@ class Debs(object):
         """Return path in the package and path on disk of all that the package installed and that is there."""
         conffiles = self._conffiles(name)
         listed = listed_files(self.run(["dpkg-query", "-L", name]).out)
-        pairs = [(path, self.root + source) for path, source in listed]
+        obsolete = self.conffiles.obsolete(name)  # packed as ordinary files, they would be deleted by the next update
+        pairs = [(path, self.root + source) for path, source in listed if path not in obsolete]
         missing = [path for path, source in pairs if not os.path.lexists(source)]
         held = self._held(name)
         lost = [
@@ -180,8 +178,7 @@ class Debs(object):
 
     def _conffiles(self, name):
         # type: (str) -> List[str]
-        found = node.dpkg_package(name, self.run, self.root)
-        return [conffile["path"] for conffile in found["conffiles"]] if found else []
+        return [conffile.path for conffile in self.conffiles.listed(name)]
 
     def _control(self, name, tree, present):
         # type: (str, str, List[str]) -> None
@@ -195,81 +192,13 @@ class Debs(object):
         kept = [path for path in self._conffiles(name) if path in present]
         if kept:
             _write(os.path.join(folder, "conffiles"), "".join(path + "\n" for path in kept))
-
-
-def _each_member(path, look):
-    # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
-    """Have each member of a package looked at, to its very end."""
-    # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
-    process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-        ["dpkg-deb", "--fsys-tarfile", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
-    )
-    broken = ""
-    try:
-        with tarfile.open(fileobj=process.stdout, mode="r|") as archive:
-            for member in archive:
-                look(archive, member)
-    except (tarfile.TarError, EOFError, KeyError) as error:
-        broken = str(error)
-    message = process.communicate()[1].decode("utf-8", "replace")
-    if process.returncode != 0 or broken:
-        raise FleetError("{0} cannot be read to its end: {1}".format(path, message.strip() or broken))
-
-
-def _digest_member(archive, member, found):
-    # type: (tarfile.TarFile, tarfile.TarInfo, Dict[str, str]) -> None
-    name = _absolute(member.name)
-    if member.islnk():
-        found[name] = found[_absolute(member.linkname)]
-    elif member.isfile():
-        digest = hashlib.sha256()
-        content = archive.extractfile(member)  # type: Any
-        for block in iter(lambda: content.read(1 << 20), b""):
-            digest.update(block)
-        found[name] = digest.hexdigest()
-
-
-def _absolute(name):
-    # type: (str) -> str
-    return "/" + re.sub(r"^\.?/", "", name)
-
-
-def _contents(path, wanted):
-    # type: (str, List[str]) -> Tuple[List[str], Dict[str, str]]
-    """Return the absolute paths of all files in a package, and the texts of those that are wanted; links have none."""
-    paths = []  # type: List[str]
-    found = {}  # type: Dict[str, str]
-
-    def look(archive, member):
-        # type: (tarfile.TarFile, tarfile.TarInfo) -> None
-        name = _absolute(member.name)
-        if not member.isdir():
-            paths.append(name)
-        content = archive.extractfile(member) if member.isfile() and name in wanted else None  # type: Any
-        if content:
-            found[name] = content.read().decode("utf-8", "replace")
-
-    _each_member(path, look)
-    return paths, found
+            self.conffiles.backdate(name, os.path.join(folder, "conffiles"))
 
 
 def _lines(path):
     # type: (str) -> List[str]
     with io.open(path, encoding="utf-8", errors="replace") as stream:
         return stream.read().splitlines()
-
-
-def listed_files(text):
-    # type: (str) -> List[Tuple[str, str]]
-    """Read what dpkg-query -L prints: path in the package, path on disk. A diverted file lies under another name."""
-    pairs = []  # type: List[Tuple[str, str]]
-    for line in text.splitlines():
-        match = re.match(r"(?:locally diverted|diverted by \S+) to: (/.*)", line)
-        if match and pairs:
-            pairs[-1] = (pairs[-1][0], match.group(1))
-        elif line.startswith("/") and line != "/.":
-            pairs.append((line, line))
-    return pairs
 
 
 def control_fields(text):
@@ -289,6 +218,8 @@ def copy_tree(files, tree):
     linked = {}  # type: Dict[Tuple[int, int], str]
     for path, source in files:
         copy = tree + path
+        if not os.path.isdir(os.path.dirname(copy)):  # deleted together with a configuration file
+            os.makedirs(os.path.dirname(copy), 0o755)
         found = os.stat(source) if path in folders else os.lstat(source)
         inode = (found.st_dev, found.st_ino)
         if inode in linked:

@@ -13,6 +13,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_deb import DebConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import (
     Fields,
     Installed,
@@ -60,6 +61,11 @@ class Dpkg(PackageManager):
     def installed(self, name):
         # type: (str) -> Installed
         return parse_status(self._run(["dpkg-query", "-W", "-f", "${Status}\t${Version}", name]))
+
+    def conffiles(self, root=""):
+        # type: (str) -> DebConffiles
+        """Return dpkg's records of configuration files."""
+        return DebConffiles(self._run, root, self._sleep)
 
     def fields(self, path):
         # type: (str) -> Fields

@@ -27,6 +27,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs, restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles import staged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_deb import DebConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_rpm import RpmConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 
 try:
@@ -85,14 +88,16 @@ def describe(options, run, now, root=""):
     """Return everything node_info tells. options: package, program, service, environment_prefix, state_dir, others, files."""
     init = init_system(run, root)
     prefix = options["environment_prefix"]
+    products = [_product(names, prefix, init, run, root) for names in [options] + options["others"]]
     return {
         "node": dict(
-            _product(options, prefix, init, run, root),
+            products[0],
+            unprotected_conffiles=unprotected_conffiles([one["package"] for one in products], options["state_dir"], run, root),
             machine=machine(init, run, now),
             state=state(options["state_dir"]),
             disk={"state_dir": disk(options["state_dir"])},
         ),
-        "others": [_product(other, prefix, init, run, root) for other in options["others"]],
+        "others": products[1:],
         "files": {path: file(root + path, path.startswith(options["state_dir"] + "/")) for path in options["files"]},
     }
 
@@ -166,6 +171,19 @@ def package(name, run, root=""):
     answers = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
     installed = [found for found in answers if found["installed"]]
     return (installed or answers or [_package("none", name)])[0]
+
+
+def unprotected_conffiles(packages, state_dir, run, root=""):
+    # type: (List[Dict[str, Any]], str, Callable[[List[str]], Any], str) -> Dict[str, List[str]]
+    """Return, by package, the configuration files whose edits an update would discard. Staged (displaced) packages are included."""
+    stage = os.path.join(state_dir, "stage")
+    more = {one["name"] for one in staged(stage)} - {one["name"] for one in packages}
+    found = {}
+    for one in packages + [package(name, run, root) for name in sorted(more)]:
+        if any(conffile["modified"] is False for conffile in one["conffiles"]):
+            records = RpmConffiles(run, root) if one["manager"] == "rpm" else DebConffiles(run, root)
+            found[one["name"]] = records.unprotected(one["name"], stage)
+    return {name: paths for name, paths in found.items() if paths}
 
 
 def dpkg_package(name, run, root=""):

@@ -37,6 +37,8 @@ Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
 """version: upstream (1.3.9), the number of a release or a package's (1.3.9-1); sha256: of a package that somebody published, or None."""
 
 TEMPORARY = ".package-"
+KEEPS_EDITS = "keeps_edits"
+"""Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
 FOR_ALL = ("all", "noarch")
 """What packages say that fit every architecture."""
 
@@ -66,8 +68,10 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
     Raises FleetError (reason no-rollback-package, tried: source -> why not) where none has it.
     """
     kept = existing(dest, wanted)
-    if kept:
+    if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
         return dict(kept, changed=False)
+    if kept:  # rebuilt by an earlier version: rebuild it while that is still possible
+        sources = [source for source in sources if source.result == Installed.result]
     tried = collections.OrderedDict()  # type: Dict[str, str]
     for source in sources:
         try:
@@ -76,6 +80,8 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
             tried[source.name] = str(error)
         else:
             return dict(record, changed=True)
+    if kept:
+        return dict(kept, changed=False)
     raise FleetError(
         "The package {0} {1} for {2} cannot be had. {3}".format(
             wanted.name, wanted.version, wanted.arch, " ".join("{0}: {1}".format(*one) for one in tried.items())
@@ -85,6 +91,13 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
         reason="no-rollback-package",
         tried=tried,
     )
+
+
+def _swap_is_unfinished(dest):
+    # type: (str) -> bool
+    """An unfinished swap has recorded the digests of the staged packages, so they must not be replaced."""
+    swap = node.swap(os.path.dirname(os.path.normpath(dest)))
+    return swap is not None and swap["outcome"] not in ("swapped", "restored")
 
 
 def existing(dest, wanted):
@@ -111,7 +124,7 @@ def take(source, wanted, dest, packages):
         brought, digest = source.fetch(wanted, folder)
         record = dict(prove(brought, wanted._replace(sha256=digest), packages), source=source.result)
         path = os.path.join(dest, packages.file_name(record))
-        _write_note(os.path.join(folder, "note"), record)
+        _write_note(os.path.join(folder, "note"), dict(record, **{KEEPS_EDITS: True}))
         os.rename(brought, path)
         os.rename(os.path.join(folder, "note"), path + ".json")
     finally:
@@ -265,7 +278,7 @@ class Repository(object):
 
 
 class Installed(object):
-    """The installed files themselves, packed again; the package carries the configuration as it is now."""
+    """The installed files themselves, packed again; edited and deleted configuration files get substitutes."""
 
     name = "installed"
     result = "rebuilt"
@@ -285,7 +298,9 @@ class Installed(object):
 
     def fetch(self, wanted, folder):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        files = self.packages.files(wanted.name)
+        sources = collections.OrderedDict(self.packages.files(wanted.name))
+        sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(folder), folder))
+        files = list(sources.items())
         package = self.packages.build(wanted.name, files, folder)
         compare(self.packages.members(package), files)
         return package, sha256(package)

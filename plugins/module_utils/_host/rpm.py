@@ -17,6 +17,7 @@ import io
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_rpm import WritableRpmConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.node import RPM_VERSION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import (
     Fields,
@@ -33,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 # --nodeps: node_install_info has asked before; here, a name that only some distributions know would keep the node from its old release.
 # --nodigest, --nosignature: the file was proved by its SHA-256, and new systems refuse the digests of old packages.
 INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps", "--nodigest", "--nosignature"]
+REGISTER = INSTALL + ["--justdb", "--noscripts", "--notriggers", "--replacefiles", "--ignoresize"]
 RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
 FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
 """What rpm prints, with exit code 0, when a script after the installation failed."""
@@ -54,6 +56,11 @@ class Rpm(PackageManager):
         """Two versions on record are what a failed script of the old one leaves; the files are those of the new one."""
         there = self._versions(name)
         return Installed(there[-1] if there else "", len(there) < 2)
+
+    def conffiles(self, root=""):
+        # type: (str) -> WritableRpmConffiles
+        """Return rpm's records of configuration files."""
+        return WritableRpmConffiles(self._run, lambda path: self._change(REGISTER + [path], "register", [path]), root)
 
     def fields(self, path):
         # type: (str) -> Fields

@@ -47,6 +47,7 @@ TAGS = {
     "SUMMARY": (1004, TEXT),
     "DESCRIPTION": (1005, TEXT),
     "BUILDTIME": (1006, INT32),
+    "BUILDHOST": (1007, STRING),
     "SIZE": (1009, INT32),
     "VENDOR": (1011, STRING),
     "LICENSE": (1014, STRING),
@@ -109,7 +110,11 @@ SIGNATURE = {"SHA1": (269, STRING), "SIZE": (1000, INT32), "MD5": (1004, BINARY_
 
 CONFIG, GHOST = 1, 64
 """FILEFLAGS: a configuration file; a file that is listed and not in the archive."""
+MISSINGOK, NOREPLACE = 8, 16
+"""FILEFLAGS of a configuration file: stays deleted; stays in place when edited."""
 SHA256 = 8
+BUILD_HOST = "dbfleet.invalid"
+"""Identifies the packages that are written here."""
 
 RELATIONS = (("Requires", "REQUIRE"), ("Provides", "PROVIDE"), ("Conflicts", "CONFLICT"), ("Obsoletes", "OBSOLETE"))
 LESS, GREATER, EQUAL = 2, 4, 8
@@ -137,7 +142,18 @@ def read_headers(stream):
     signature, _content, length = _header(stream)
     stream.read(-length % 8)
     package, content, _length = _header(stream)
-    return signature, {NAMES[number]: value for number, value in package.items() if number in NAMES}, content
+    return signature, _named(package), content
+
+
+def parse_header(content):
+    # type: (bytes) -> Dict[str, Any]
+    """Return the tags of a package header by name."""
+    return _named(_header(io.BytesIO(content))[0])
+
+
+def _named(tags):
+    # type: (Dict[int, Any]) -> Dict[str, Any]
+    return {NAMES[number]: value for number, value in tags.items() if number in NAMES}
 
 
 def _header(stream):
@@ -180,8 +196,8 @@ class About(object):
         self.installed_size = header.get("LONGSIZE", header.get("SIZE", [0]))[0]
         self.relations = {field: text for field, text in ((name, _relations(header, tag)) for name, tag in RELATIONS) if text}
         folders = header.get("DIRNAMES", [])
-        paths = [folders[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))]
-        known = list(zip(paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
+        self.paths = [folders[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))]
+        known = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
         self.files = [path for path, mode, _flags in known if not stat.S_ISDIR(mode)]
         self.conffiles = [path for path, mode, flags in known if stat.S_ISREG(mode) and flags & CONFIG and not flags & GHOST]
 
@@ -267,11 +283,23 @@ def write(target, header, files):
     archive = target + ".archive"
     try:
         packed, unpacked = _write_archive(archive, files)
-        about = _pack(dict(_common(header), **_file_tags(packed)), TAGS, PACKAGE_REGION)
+        about = pack_header(dict(_common(header), **_file_tags(packed)))
         _write_file(target, "{NAME}-{VERSION}-{RELEASE}".format(**header), about, archive, unpacked)
     finally:
         if os.path.exists(archive):
             os.unlink(archive)
+
+
+def pack_header(header):
+    # type: (Dict[str, Any]) -> bytes
+    """Return the bytes of a package header, given its tags by name."""
+    return _pack(header, TAGS, PACKAGE_REGION)
+
+
+def write_without_payload(target, name, header):
+    # type: (str, str, bytes) -> None
+    """Write a package that is only good for rpm --justdb."""
+    _write_file(target, name, header, os.devnull, 0)
 
 
 def relation_tags(relations):
@@ -294,7 +322,7 @@ def _common(header):
     flags = header.get("REQUIREFLAGS", []) + [OF_RPM | LESS | EQUAL] * len(DEMANDED)
     versions = header.get("REQUIREVERSION", []) + [version for _name, version in DEMANDED]
     common = {"SUMMARY": header["NAME"], "DESCRIPTION": "", "LICENSE": "", "GROUP": "", "OS": "linux", "RPMVERSION": "4.8.0"}
-    common.update(BUILDTIME=[int(time.time())], SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header))
+    common.update(BUILDHOST=BUILD_HOST, BUILDTIME=[int(time.time())], SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header))
     common.update(header, REQUIRENAME=names, REQUIREFLAGS=flags, REQUIREVERSION=versions)
     return dict(common, PAYLOADFORMAT="cpio", PAYLOADCOMPRESSOR="gzip", PAYLOADFLAGS="1")
 

@@ -20,6 +20,7 @@ import subprocess
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node, rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_rpm import RpmConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import DISPENSABLE
 
 try:
@@ -50,6 +51,7 @@ class Rpms(object):
         # type: (Callable[[List[str]], Any], str, Tuple[str, ...]) -> None
         self.run = run
         self.root = root
+        self.conffiles = RpmConffiles(run, root)
         self._caches = caches
         self.cache = " or ".join(caches)
 
@@ -200,10 +202,21 @@ class Rpms(object):
                 names, flags, values = zip(*rows)
                 header.update({tag + "NAME": list(names), tag + "FLAGS": [int(one) for one in flags], tag + "VERSION": list(values)})
         try:
-            rpm_file.write(package, header, [one._replace(source=sources[one.path]) for one in self._rows(name) if one.path in sources])
+            rpm_file.write(package, header, list(self._to_pack(name, sources)))
         except ValueError as error:
             raise FleetError("the package could not be made anew: {0}".format(error))
         return package
+
+    def _to_pack(self, name, sources):
+        # type: (str, Dict[str, str]) -> Iterator[rpm_file.File]
+        """Yield the files to pack. A substitute must not overwrite the user's file, and rpm erases a ghost file that is left out."""
+        for one in self._rows(name):
+            location = self.root + one.path
+            exists = os.path.lexists(location)
+            if sources.get(one.path, location) != location:
+                yield one._replace(source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK))
+            elif one.path in sources or (exists and one.flags & rpm_file.GHOST):
+                yield one._replace(source=location)
 
     def _rows(self, name):
         # type: (str) -> List[rpm_file.File]

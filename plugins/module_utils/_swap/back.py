@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_mana
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Starting
 
 try:
-    from typing import Optional  # noqa: F401 (read by type comments)
+    from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
@@ -127,10 +127,20 @@ class Back(object):
         paths += [one.path for one in self.site.missing()]
         if paths:
             begun = self.node.now()
+            self._guard_conffiles(self.site.conffiles.begin)
             self.site.install(paths)
             if not self.node.service.state().running:
                 self.journal.was_down_since(begun)
+        self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
+
+    def _guard_conffiles(self, action):
+        # type: (Callable[[List[str]], None]) -> None
+        """A full disk or a locked package database must not keep the old version from starting."""
+        try:
+            action(self.site.package_names())
+        except (FleetError, EnvironmentError) as error:
+            self.journal.note("could not restore which configuration files are edited; check them before an update: {0}".format(error))
 
     def service(self):
         # type: () -> Optional[bool]

@@ -87,6 +87,8 @@ class Forward(object):
         """
         if self.journal.record["resumed"]:
             self.copies.tidy()
+        if self.install_due:  # an interrupted rollback may have reinstalled the old package
+            self.site.conffiles.finish(self.site.package_names(), rollback=True)
         if self.copies.before() and self._copies_are_outdated():
             if self.copies.started():
                 self.site.footing.put_right(back=True)
@@ -98,6 +100,7 @@ class Forward(object):
         facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
         facts.update(self.site.footing.facts(package["name"]))
+        self.site.conffiles.save(self.site.package_names())
         self.copies.take([spec.dest for spec in self.request.files], self.request.keep, facts)
         return True
 
@@ -122,6 +125,7 @@ class Forward(object):
         if not self.install_due:
             return False
         begun = self.node.now()
+        self.site.conffiles.begin(self.site.package_names())
         self.node.packages.remove([one.name for one in self.site.displaced()])
         if self.request.stop_first:
             self._install_held()
@@ -147,6 +151,7 @@ class Forward(object):
     def place_files(self):
         # type: () -> Optional[bool]
         """What the package has to say about a file is in the one that is put in place; so what dpkg left beside goes first."""
+        self.site.conffiles.finish(self.site.package_names(), rollback=False)
         tidied = self.copies.tidy()
         due = [spec for spec in self.request.files if not self.site.is_placed(spec)]
         for spec in due:

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.footing import Footing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, wanted_properties
@@ -57,6 +58,7 @@ class Site(object):
         self.node = node
         self.copies = copies
         self.footing = Footing(request, node, copies)
+        self.conffiles = ConffileGuard(node.packages, copies.folder)
         self.data = data
         self.snapshots = snapshots
 
@@ -79,6 +81,11 @@ class Site(object):
         # type: () -> List[Package]
         """The packages that go for the new release, as they were noted before any change."""
         return [Package(**value) for value in self.copies.before().get("displaced", [])]
+
+    def package_names(self):
+        # type: () -> List[str]
+        """Return the names of the product's package and of the displaced ones."""
+        return [self.package_name()] + [one.name for one in self.displaced() or self.request.displaced]
 
     def missing(self):
         # type: () -> List[Package]
@@ -134,7 +141,8 @@ class Site(object):
         # type: (Look, bool) -> bool
         there = look.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
         serves = look.state.running and self.node.old_probe.passes(look.old_answer) and not self.copies.kept_is_broken()
-        return there and serves and not self.missing() and (trusted or self.is_untouched(look) or self._started_last(look))
+        complete = not self.missing() and not self.conffiles.is_pending()
+        return there and serves and complete and (trusted or self.is_untouched(look) or self._started_last(look))
 
     def has_unfinished_data(self):
         # type: () -> bool

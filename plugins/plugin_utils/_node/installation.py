@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Mapping, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, finding, some
@@ -42,6 +43,24 @@ def of_repositories(offer: Facts) -> list[Finding]:
         " or give the package as a file or an address"
     )
     return [finding("package-repository", "error", offer["why"], remedy)]
+
+
+def of_conffiles(unprotected: Mapping[str, Sequence[str]]) -> list[Finding]:
+    """Return a finding for each package in node_info's unprotected_conffiles.
+
+    The remedy preserves modification times: a configuration newer than the running process is the blocker restart-differs.
+    """
+    return [
+        finding(
+            "config-unprotected",
+            "warning",
+            f"{name} was installed from a rebuilt package that recorded its configuration as unedited. A package update outside"
+            f" this collection would discard any edits to {', '.join(paths)} without a backup",
+            "upgrade with this collection, which keeps the files, or mark them as edited by appending a blank line:"
+            f' for f in {shlex.join(paths)}; do t=$(stat -Lc %y "$f"); echo >> "$f"; touch -d "$t" "$f"; done',
+        )
+        for name, paths in sorted(unprotected.items())
+    ]
 
 
 def of_installation(found: Facts, offer: Facts) -> list[Finding]:

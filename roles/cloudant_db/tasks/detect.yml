@@ -26,6 +26,7 @@
     cloudant_db_node: "{{ __cloudant_db_node }}"
     cloudant_db_unverified: "{{ __cloudant_db_change.unverified | default(false) }}"
     cloudant_db_offer: "{{ fleet_packages.new }}"
+    fleet_unprotected_conffiles: "{{ __cloudant_db_look.node.unprotected_conffiles }}"
     fleet_kept: "{{ __cloudant_db_node | dbfleet.upgrade.cloudant_db('kept') }}"
     fleet_node: "{{ __cloudant_db_node | dbfleet.upgrade.cloudant_db('summary', fleet_packages.new, fleet_cluster, fleet_rank | int) }}"
   vars:

@@ -52,6 +52,7 @@
     cloudant_lb_mark: "{{ cloudant_lb_node.mark }}"
     cloudant_lb_is_out: "{{ cloudant_lb_node.mark.keepalived | default(false) }}"
     cloudant_lb_alone: false
+    fleet_unprotected_conffiles: "{{ __cloudant_lb_look.node.unprotected_conffiles }}"
     fleet_kept: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('kept') }}"
     fleet_node: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('summary', cloudant_lb_offer, fleet_cluster, fleet_rank | int,
       'cloudant' if cloudant_db_flavour == 'cloudant' else 'haproxy') }}"

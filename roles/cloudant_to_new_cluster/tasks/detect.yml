@@ -37,6 +37,7 @@
   ansible.builtin.set_fact:
     cloudant_to_new_cluster_compared: "{{ cloudant_to_new_cluster_scene.compared }}"
     fleet_phases: "{{ ['finish'] if cloudant_to_new_cluster_scene.state == 'finishing' else ['copy', 'compare', 'finish'] }}"
+    fleet_unprotected_conffiles: "{{ __cloudant_to_new_cluster_look.node.unprotected_conffiles }}"
     fleet_kept: {unfinished: null, last: null, locked: "{{ __cloudant_to_new_cluster_look.node.state.lock is not none }}"}
     fleet_node: "{{ __cloudant_to_new_cluster_look.node
       | dbfleet.upgrade.cloudant_to_new_cluster('summary', cloudant_to_new_cluster_scene, fleet_cluster) }}"

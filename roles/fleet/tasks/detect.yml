@@ -54,6 +54,11 @@
       failed_when: false
       when: hostvars['localhost'].fleet_run.direction == 'rollback'
 
+    - name: Report configuration files that a package update would overwrite
+      ansible.builtin.set_fact:
+        fleet_findings: "{{ fleet_findings + fleet_unprotected_conffiles | dbfleet.upgrade.fleet('of_conffiles') }}"
+      when: fleet_unprotected_conffiles | length > 0
+
   rescue:
     - name: Note what could not be looked at
       ansible.builtin.set_fact:

@@ -25,6 +25,7 @@
     fleet_node: {}
     fleet_packages: {new: {}, old: {}}
     fleet_kept: {}
+    fleet_unprotected_conffiles: {}
     fleet_findings: []
     fleet_config: {}
     fleet_machine: ""

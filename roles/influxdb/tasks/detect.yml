@@ -59,6 +59,7 @@
     influxdb_uses_snapshot: false
     influxdb_unproved: "{{ __influxdb_node | dbfleet.upgrade.influxdb('unproved', hostvars['localhost'].fleet_run.direction, influxdb_restores) }}"
     fleet_kept: "{{ __influxdb_node | dbfleet.upgrade.influxdb('kept', influxdb_restores) }}"
+    fleet_unprotected_conffiles: "{{ __influxdb_look.node.unprotected_conffiles }}"
     fleet_node: "{{ __influxdb_node | dbfleet.upgrade.influxdb('summary', influxdb_offer, fleet_cluster, fleet_rank | int) }}"
   vars:
     __influxdb_node: "{{ influxdb_node | dbfleet.upgrade.influxdb('asked', __influxdb_asked, influxdb_folders, __influxdb_old, __influxdb_wishes) }}"

@@ -38,6 +38,7 @@
     # Until the checks find something.
     influxdb_unproved: {}
     influxdb_uses_snapshot: false
+    fleet_unprotected_conffiles: "{{ __influxdb_enterprise_seen.node.unprotected_conffiles }}"
     fleet_kept: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('kept') }}"
     fleet_node: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('summary', influxdb_enterprise_offer, fleet_cluster, fleet_rank | int,
       hostvars['localhost'].fleet_run.direction) }}"

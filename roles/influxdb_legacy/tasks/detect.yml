@@ -29,6 +29,7 @@
 
 - name: Note what was detected
   ansible.builtin.set_fact:
+    fleet_unprotected_conffiles: "{{ __influxdb_legacy_look.node.unprotected_conffiles }}"
     fleet_kept: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('kept') }}"
     fleet_node: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('summary', fleet_packages.new, fleet_cluster, fleet_rank | int,
       influxdb_legacy_backup) }}"

@@ -16,7 +16,7 @@ import subprocess
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import debs, repack
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import conffiles_deb, debs, repack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.debs import Debs
 
@@ -331,8 +331,8 @@ def test_the_installed_files_become_a_package_again(tmp_path, machine):
     assert not os.path.islink(out + "/lib")
     assert os.path.isfile(out + "/lib/unit")
     assert stat.S_IMODE(os.stat(out + "/etc/influxdb/influxdb.conf").st_mode) == 0o640
-    assert content(out + "/etc/influxdb/influxdb.conf") == "mine"
-    assert content(out + "/DEBIAN/conffiles") == "/etc/influxdb/influxdb.conf\n"
+    assert content(out + "/etc/influxdb/influxdb.conf") == "mine\n"
+    assert content(out + "/DEBIAN/conffiles") == "/etc/influxdb/influxdb.conf\n/etc/logrotate.d/influxdb\n"
     assert stat.S_IMODE(os.stat(out + "/DEBIAN/postinst").st_mode) == 0o755
 
 
@@ -441,7 +441,7 @@ def test_control_fields():
 def test_listed_files_follow_diversions():
     text = "/.\n/bin/sh\npackage diverts others to: /bin/sh.distrib\n/usr/bin/pg_config\n"
     text += "diverted by postgresql-common to: /usr/bin/pg_config.libpq-dev\n/x\nlocally diverted to: /y\n"
-    assert debs.listed_files(text) == [
+    assert conffiles_deb.listed_files(text) == [
         ("/bin/sh", "/bin/sh"),
         ("/usr/bin/pg_config", "/usr/bin/pg_config.libpq-dev"),
         ("/x", "/y"),

@@ -55,7 +55,7 @@ def test_the_installed_files_become_a_package_again(node, tmp_path):
     for tag in ("NAME", "EPOCH", "VERSION", "RELEASE", "ARCH", "POSTIN", "POSTINPROG", "LICENSE", "SUMMARY"):
         assert made[tag] == real[tag], tag
     assert rpm_file.About(made).relations == rpm_file.About(real).relations
-    assert node.packages().members(result["path"])["/etc/influxdb/influxdb.conf"] == hashlib.sha256(b"mine").hexdigest()
+    assert node.packages().members(result["path"])["/etc/influxdb/influxdb.conf"] == hashlib.sha256(b"mine\n").hexdigest()
     assert repack.obtain([source], WANTED, str(tmp_path / "d"), node.packages()) == dict(result, changed=False)
 
 
@@ -67,7 +67,7 @@ def test_only_configuration_may_be_missing(node, tmp_path, lost, why):
         return repack.obtain([repack.Installed(node.packages())], WANTED, str(tmp_path / "d"), node.packages())
 
     if why is None:
-        assert lost not in node.packages().members(obtain()["path"])
+        assert node.packages().members(obtain()["path"])[lost] == hashlib.sha256(b"\n").hexdigest()
     else:
         with pytest.raises(FleetError, match=why):
             obtain()

@@ -20,6 +20,8 @@ from ansible.module_utils.common.text.converters import to_native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as host_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles_deb import DebConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Process
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
@@ -156,6 +158,10 @@ class Host(object):
     def end_patience(self, took):
         self.patient = False
         return "/etc/more.conf" if took > 45 else ""
+
+    def conffiles(self):
+        """No configuration files are on record here; test_conffiles.py uses the real package managers."""
+        return DebConffiles(lambda argv: Result(1, "", ""), self.folder)
 
     def brought(self, _name, path):
         return self.get(os.path.relpath(path, self.folder)).startswith("packaged")
@@ -963,6 +969,22 @@ class TestStay(object):
     def test_nor_where_the_old_process_serves_on(self, host):
         host.failing = Once({"reload": FleetError("reload failed")})
         assert swap(host)["outcome"] == "restored" and host.pid == 1 and not host.patient
+
+
+def test_a_failure_to_restore_conffile_records_does_not_stop_a_rollback(host, monkeypatch):
+    def fail(_self, _name, _record):
+        raise FleetError("the database is locked")
+
+    monkeypatch.setattr(DebConffiles, "record", lambda _self, _name: {"/absent.conf": "0"})
+    monkeypatch.setattr(DebConffiles, "restore", fail)
+    swap(host)
+    result = swap(host, state="restored")
+    assert host.running == OLD
+    assert [note for note in result["notes"] if "the database is locked" in note]
+    restored = []
+    monkeypatch.setattr(DebConffiles, "restore", lambda _self, _name, record: restored.append(record))
+    swap(host, state="restored")
+    assert restored == [{"/absent.conf": "0"}]
 
 
 class TestLeftByDpkg(object):

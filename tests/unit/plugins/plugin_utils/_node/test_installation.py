@@ -6,11 +6,13 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
 from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles, of_installation
 
 OFFER = {"name": "influxdb", "package_version": "1.8.10-1"}
 FINE: dict[str, Any] = {
@@ -136,3 +138,13 @@ def test_what_could_not_be_asked_is_an_error_with_its_reason() -> None:
     [told] = of_installation({"failed": True, "msg": "There is no room in /tmp."}, OFFER)
     assert (told["id"], told["severity"]) == ("package-unchecked", "error")
     assert told["message"].endswith("can be installed: There is no room in /tmp")
+
+
+def test_the_remedy_for_unprotected_files_changes_their_digest_but_not_their_time(tmp_path):
+    path = tmp_path / "it's a.conf"
+    path.write_text("mine\n")
+    os.utime(path, (1500000000, 1500000000))
+    (found,) = of_conffiles({"db": [str(path)]})
+    assert (found["id"], found["severity"]) == ("config-unprotected", "warning")
+    subprocess.run(["sh", "-c", found["remedy"].partition(": ")[2]], check=True)
+    assert (path.read_text(), path.stat().st_mtime) == ("mine\n\n", 1500000000)

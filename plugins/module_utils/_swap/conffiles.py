@@ -1,0 +1,145 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Preserves configuration files, and the package manager's record of which are edited, across the installations of a swap.
+
+    conffiles/saved.json    by package: its version, record and configuration files before any change; absent in swaps of earlier versions
+    conffiles/NAME-N        copies of those files
+    conffiles/pending.json  an installation has begun, and its effects on them are not corrected yet
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles import PADDING, has_digest, read_bytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import LEFT_BESIDE, Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class ConffileGuard(object):
+    """Call save() once, then begin() and finish() around each installation. Each can be repeated after an interruption.
+
+    packages: Dpkg or Rpm; directory: STATE_DIR/backup/ID/swap; names: the product's package and the displaced ones.
+    """
+
+    def __init__(self, packages, directory):
+        # type: (Any, str) -> None
+        self._packages = packages
+        self._records = packages.conffiles()
+        self._directory = os.path.join(directory, "conffiles")
+        self._saved = os.path.join(self._directory, "saved.json")
+        self._pending = os.path.join(self._directory, "pending.json")
+        self._begun = False  # also true when pending.json could not be written
+        self._stage = os.path.normpath(os.path.join(directory, os.pardir, os.pardir, os.pardir, "stage"))
+
+    def save(self, names):
+        # type: (List[str]) -> None
+        """Copy the configuration files and their records."""
+        tools.remove_entry(self._directory)
+        make_folder(self._directory)
+        saved = {name: self._save_package(name) for name in self._intact(names)}
+        tools.sync_tree(self._directory)
+        write_json(self._saved, saved, durable=True)
+
+    def begin(self, names):
+        # type: (List[str]) -> None
+        """Prepare for an installation or removal, which would discard the edited files of a tainted record."""
+        self._begun = True
+        for name in self._intact(names):
+            self._repair(name)
+        if not self.is_pending():
+            make_folder(self._directory)
+            write_json(self._pending, {name: self._deleted(name) for name in self._intact(names)}, durable=True)
+
+    def is_pending(self):
+        # type: () -> bool
+        return os.path.exists(self._pending)
+
+    def finish(self, names, rollback):
+        # type: (List[str], bool) -> None
+        """Restore the user's files where the package manager installed its own; after a rollback, restore the records too."""
+        if not (self._begun or self.is_pending()):
+            return
+        saved, deleted = read_json(self._saved), read_json(self._pending)
+        for name in self._intact(names):
+            before = saved.get(name, {})
+            same_version = rollback and self._packages.installed(name) == Installed(before.get("version"), True)
+            self._restore_files(name, [one for one in before.get("files", []) if same_version or one["edited"]])
+            if same_version and before["record"]:
+                self._records.restore(name, before["record"])
+            self._repair(name)
+            if rollback and not before:
+                self._records.mark_deleted(name, deleted.get(name, []))
+        tools.remove_file(self._pending)
+        self._begun = False
+
+    def _intact(self, names):
+        # type: (List[str]) -> List[str]
+        states = [(name, self._packages.installed(name)) for name in names]
+        return [name for name, state in states if state.version and state.intact]
+
+    def _deleted(self, name):
+        # type: (str) -> List[str]
+        return [one.path for one in self._records.listed(name) if not os.path.lexists(one.location)]
+
+    def _repair(self, name):
+        # type: (str) -> None
+        if self._records.is_tainted(name):
+            self._records.mark_edited(name, [one.path for one in self._records.suspects(name, self._stage)])
+
+    def _save_package(self, name):
+        # type: (str) -> Dict[str, Any]
+        edited = self._records.edited(name, self._stage)
+        files = []
+        for number, one in enumerate(self._records.listed(name)):
+            copy = "{0}-{1}".format(name, number) if os.path.lexists(one.location) else ""
+            if copy:
+                tools.copy_entry(one.location, os.path.join(self._directory, copy))
+            files.append({"path": one.path, "copy": copy, "edited": one in edited, "leftovers": _leftovers(one.location)})
+        record = None if self._records.is_tainted(name) else self._records.record(name)
+        return {"version": self._packages.installed(name).version, "record": record, "files": files}
+
+    def _restore_files(self, name, entries):
+        # type: (str, List[Dict[str, Any]]) -> None
+        """A file that differs from the packaged one is the user's, possibly edited after the upgrade, and stays."""
+        current = {one.path: one for one in self._records.listed(name)}
+        for entry in (one for one in entries if one["path"] in current):
+            _path, location, digest = current[entry["path"]]
+            copy = entry["copy"] and os.path.join(self._directory, entry["copy"])
+            if has_digest(location, digest):
+                _restore_file(copy, location)
+            _remove_duplicates(location, entry["leftovers"])
+
+
+def _restore_file(copy, location):
+    # type: (str, str) -> None
+    """An empty copy means that the file was deleted. A missing copy must not prevent a rollback."""
+    if not copy:
+        tools.remove_file(location)
+    elif os.path.lexists(copy) and tools.survey(copy) != tools.survey(location):
+        tools.mirror_entry(copy, location)
+
+
+def _leftovers(location):
+    # type: (str) -> List[str]
+    candidates = {base + ending for base in (location, os.path.realpath(location)) for ending in LEFT_BESIDE}
+    return sorted(path for path in candidates if os.path.isfile(path))
+
+
+def _remove_duplicates(location, earlier):
+    # type: (str, List[str]) -> None
+    """Remove new .dpkg-dist, .rpmsave and similar files that only repeat the configuration file."""
+    content = read_bytes(location) if os.path.isfile(location) else b""
+    for path in _leftovers(location):
+        if path not in earlier and read_bytes(path) in (content, content + PADDING):
+            tools.remove_file(path)

@@ -1,0 +1,328 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Configuration files across upgrade, rollback and the next update, with the real dpkg and rpm in a temporary root."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import hashlib
+import io
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node, repack, rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles import read_bytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.debs import Debs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.dpkg import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.rpm import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.rpms import Rpms
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
+
+pytestmark = pytest.mark.skipif(
+    os.geteuid() != 0 or any(run_command([tool, "--version"]).rc for tool in ("dpkg", "rpmbuild")), reason="needs root, dpkg and rpmbuild"
+)
+
+NAMES = ["db"]
+FILES = {
+    "edited": "%config(noreplace)",
+    "with space": "%config(noreplace)",
+    "linked": "%config(noreplace)",
+    "plain": "%config",
+    "sub/deleted": "%config(missingok)",
+    "unedited": "%config(noreplace)",
+    "constant": "%config(noreplace)",
+}
+MINE = {"edited": "mine", "with space": "mine", "linked": "mine", "plain": "mine", "sub/deleted": None}
+DEFAULTS = {"1.0": "old", "1.1": "old", "2.0": "new"}
+"""The vendor's content by version; 1.1 is an update that changes no default."""
+SPEC = """%define _binary_filedigest_algorithm 1
+%define __os_install_post %nil
+Name: db
+Version: {0}
+Release: 1
+Summary: x
+License: x
+BuildArch: noarch
+AutoReqProv: no
+%description
+x
+%install
+cp -a {1}/. %{{buildroot}}
+%files
+/opt/db
+%ghost %config /etc/db/ghost
+"""
+
+
+def write(path, text):
+    if not os.path.isdir(os.path.dirname(path)):
+        os.makedirs(os.path.dirname(path))
+    with io.open(path, "wb") as stream:
+        stream.write(text.encode("ascii"))
+
+
+def succeed(result):
+    assert result.rc == 0, result
+
+
+@pytest.fixture(scope="module")
+def vendor(tmp_path_factory):
+    built = {}
+    for version, default in DEFAULTS.items():
+        top = str(tmp_path_factory.mktemp("vendor"))
+        tree = top + "/tree"
+        write(tree + "/opt/db", version)
+        for name in FILES:
+            write(tree + "/etc/db/" + name, "constant" if name == "constant" else default)
+        write(top + "/spec", SPEC.format(version, tree) + "".join('{1} "/etc/db/{0}"\n'.format(*one) for one in FILES.items()))
+        succeed(run_command(["rpmbuild", "-bb", "--define", "_topdir " + top, top + "/spec"], {"HOME": top}))
+        write(tree + "/DEBIAN/control", "Package: db\nVersion: {0}-1\nArchitecture: all\nMaintainer: x\nDescription: x\n".format(version))
+        write(tree + "/DEBIAN/md5sums", hashlib.md5(version.encode("ascii")).hexdigest() + "  opt/db\n")
+        write(tree + "/DEBIAN/conffiles", "".join("/etc/db/{0}\n".format(name) for name in FILES))
+        succeed(run_command(["dpkg-deb", "-Zgzip", "-b", tree, top + "/db.deb"], {"SOURCE_DATE_EPOCH": "1500000000"}))
+        built[version] = {"dpkg": top + "/db.deb", "rpm": "{0}/RPMS/noarch/db-{1}-1.noarch.rpm".format(top, version)}
+    return built
+
+
+class Host(object):
+    """Has version 1.0 with the user's changes."""
+
+    def __init__(self, kind, root, vendor):
+        self.kind, self.root, self.etc, self.state = kind, root, root + "/etc/db/", root + "/state"
+        self.vendor = {version: paths[kind] for version, paths in vendor.items()}
+        write(root + "/var/lib/dpkg/status", "")
+        for name in ("info", "updates"):
+            os.mkdir(root + "/var/lib/dpkg/" + name)
+        self.archives = (Debs if kind == "dpkg" else Rpms)(self.run, root)
+        self.manager = (Dpkg if kind == "dpkg" else Rpm)(self.change, lambda _seconds: None, self.run)
+        self.records = self.manager.conffiles(root)
+        self.manager.conffiles = lambda: self.records
+        self.update("1.0")
+        for name in ("edited", "with space", "plain", "target"):
+            write(self.etc + name, "mine")
+        os.unlink(self.etc + "linked")
+        os.symlink("target", self.etc + "linked")
+        shutil.rmtree(self.etc + "sub")
+
+    def run(self, argv):
+        if not argv[0].startswith(self.kind):
+            return Result(127, "", "")
+        options = {
+            "dpkg": ["--root", self.root, "--log", self.root + "/log"],
+            "dpkg-query": ["--admindir", self.root + "/var/lib/dpkg"],
+            "rpm": ["--root", self.root, "--dbpath", "/var/lib/rpm"],
+        }
+        result = run_command(argv[:1] + options.get(argv[0], []) + argv[1:])
+        return result._replace(out=result.out.replace(self.root, ""))
+
+    def change(self, argv):
+        result = self.run(argv)
+        return result.rc, result.out + result.err
+
+    def update(self, version):
+        self.manager.install(self.vendor[version])
+
+    def stage(self, source, version):
+        return repack.obtain([source], repack.Wanted("db", version + "-1", "all", None), self.state + "/stage", self.archives)
+
+    def rebuild(self):
+        return self.stage(repack.Installed(self.archives), "1.0")
+
+    def rebuild_tainting(self):
+        """Stage what earlier versions of the collection staged."""
+        self.stage(repack.File(self.vendor["2.0"], self.archives), "2.0")
+        records, pack = self.archives.conffiles, rpm_file.pack_header
+        records.substitutes = records.backdate = lambda *_arguments: {}
+        rpm_file.pack_header = lambda header: pack({tag: value for tag, value in header.items() if tag != "BUILDHOST"})
+        try:
+            path = self.rebuild()["path"]
+        finally:
+            rpm_file.pack_header = pack
+            del records.substitutes, records.backdate
+        write_json(path + ".json", {key: value for key, value in read_json(path + ".json").items() if key != repack.KEEPS_EDITS})
+        return path
+
+    def taint(self):
+        package = self.rebuild_tainting()
+        self.update("2.0")
+        self.manager.install(package)
+
+    def guard(self):
+        """A new one for each call, as after an interruption."""
+        return ConffileGuard(self.manager, self.state + "/backup/id/swap")
+
+    def upgrade(self, displace=False):
+        self.guard().save(NAMES)
+        self.guard().begin(NAMES)
+        if displace:
+            self.manager.remove(NAMES)
+        else:
+            self.update("2.0")
+        self.guard().finish(NAMES, rollback=False)
+
+    def rollback(self, package):
+        self.guard().begin(NAMES)
+        self.manager.install(package)
+        self.guard().finish(NAMES, rollback=True)
+
+    def read(self, name):
+        return read_bytes(self.etc + name).decode("ascii") if os.path.exists(self.etc + name) else None
+
+    def contents(self):
+        return {name: self.read(name) for name in FILES}
+
+    def unprotected(self):
+        return sorted(os.path.basename(path) for path in node.unprotected_conffiles([], self.state, self.run, self.root).get("db", []))
+
+
+@pytest.fixture(params=["dpkg", "rpm"])
+def host(request, tmp_path, vendor):
+    return Host(request.param, str(tmp_path), vendor)
+
+
+@pytest.mark.parametrize("displace", [False, True])
+@pytest.mark.parametrize("source", ["rebuilt", "tainting", "vendor"])
+def test_a_rollback_restores_files_and_record(host, source, displace):
+    before, record = host.contents(), host.records.record("db")
+    package = {"rebuilt": lambda: host.rebuild()["path"], "tainting": host.rebuild_tainting, "vendor": lambda: host.vendor["1.0"]}[source]()
+    host.upgrade(displace)
+    host.rollback(package)
+    assert (host.contents(), host.records.record("db"), host.unprotected()) == (before, record, [])
+    succeed(host.run([host.kind, "-i" if host.kind == "dpkg" else "-U", host.vendor["1.1"]]))  # fails if dpkg prompts
+    assert host.contents() == before
+    assert os.readlink(host.etc + "linked") == "target"
+    host.update("2.0")
+    assert (host.read("edited"), host.read("unedited")) == ("mine", "new")
+
+
+def test_an_upgrade_replaces_only_unedited_files(host):
+    host.upgrade()
+    assert host.contents() == dict(MINE, unedited="new", constant="constant")
+
+
+def test_a_rollback_leaves_no_substitutes_behind(host):
+    before, package = set(os.listdir(host.etc)), host.rebuild()["path"]
+    host.upgrade()
+    host.rollback(package)
+    assert set(os.listdir(host.etc)) - {"sub"} == before
+
+
+def test_a_manual_rollback_keeps_edits_marked(host):
+    write(host.etc + "ghost", "generated")
+    before, package = host.contents(), host.rebuild()["path"]
+    host.upgrade()
+    host.manager.install(package)
+    assert (host.contents(), host.unprotected(), host.read("ghost")) == (before, [], "generated")
+    host.update("2.0")
+    assert [host.read(name) for name in ("edited", "linked", "sub/deleted", "unedited")] == ["mine", "mine", None, "new"]
+
+
+def test_changes_after_staging_and_after_the_upgrade_are_respected(host):
+    package = host.rebuild()["path"]
+    write(host.etc + "edited", "old")
+    host.upgrade()
+    write(host.etc + "unedited", "later")
+    host.rollback(package)
+    assert (host.read("edited"), host.read("unedited")) == ("old", "later")
+    host.update("2.0")
+    assert (host.read("edited"), host.read("unedited")) == ("new", "later")
+
+
+def test_rollback_of_an_upgrade_by_an_earlier_version(host):
+    package = host.rebuild_tainting()
+    host.update("2.0")
+    assert not host.rebuild()["changed"]
+    host.rollback(package)
+    assert host.unprotected() == []
+    assert "/etc/db/constant" not in [one.path for one in host.records.edited("db", host.state + "/stage")]
+    host.update("1.1")
+    assert (host.read("edited"), host.read("linked")) == ("mine", "mine")
+    assert host.kind == "rpm" or host.read("sub/deleted") is None
+
+
+def test_a_tainted_record_is_reported_and_a_blank_line_protects_a_file(host):
+    host.taint()
+    reported = set(host.unprotected())
+    assert reported - {"linked"} == {"edited", "plain", "unedited", "with space"}
+    write(host.etc + "edited", "mine\n")
+    assert "edited" not in host.unprotected()
+    host.update("1.1")
+    assert (host.read("edited"), host.read("with space"), host.unprotected()) == ("mine\n", "old", [])
+    assert ("linked" in reported) == (host.read("linked") != "mine")  # dpkg and rpm differ
+
+
+@pytest.mark.parametrize("host", ["rpm"], indirect=True)
+def test_another_spelling_protects_a_link(host):
+    host.taint()
+    os.unlink(host.etc + "linked")
+    os.symlink("./target", host.etc + "linked")
+    assert "linked" not in host.unprotected()
+    host.update("1.1")
+    assert host.read("linked") == "mine"
+
+
+def test_a_tainted_node_keeps_its_configuration_in_both_directions(host):
+    host.taint()
+    package = host.rebuild()["path"]
+    host.upgrade()
+    assert [host.read(name) for name in ("edited", "linked", "plain")] == ["mine"] * 3
+    host.rollback(package)
+    host.update("1.1")
+    assert host.read("edited") == "mine"
+
+
+def test_a_tainting_package_is_rebuilt_once_unless_a_swap_depends_on_it(host):
+    host.rebuild_tainting()
+    assert host.unprotected() == []
+    write_json(host.state + "/swap.json", {"finished": False})
+    assert not host.rebuild()["changed"]
+    write_json(host.state + "/swap.json", {"finished": True, "outcome": "restored"})
+    assert [host.rebuild()["changed"], host.rebuild()["changed"]] == [True, False]
+
+
+@pytest.mark.parametrize("host", ["dpkg"], indirect=True)
+class TestDpkgDatabase(object):
+    def test_only_the_digest_changes(self, host):
+        status = host.root + "/var/lib/dpkg/status"
+        before, digest = read_bytes(status), host.records.record("db")["/etc/db/constant"]
+        host.records.restore("db", {"/etc/db/constant": "1" * 32})
+        assert read_bytes(status) == before.replace(digest.encode("ascii"), b"1" * 32)
+
+    def test_md5sums_identifies_the_edited_files_and_their_original_digests(self, host):
+        record = host.records.record("db")
+        write(host.root + "/var/lib/dpkg/info/db.md5sums", "".join("{0}  {1}\n".format(record[path], path[1:]) for path in record))
+        host.taint()
+        assert host.unprotected() == ["edited", "plain", "with space"]
+        host.guard().begin(NAMES)
+        assert host.records.record("db")["/etc/db/edited"] == record["/etc/db/edited"]
+
+    def test_pending_updates_prevent_a_write(self, host):
+        write(host.root + "/var/lib/dpkg/updates/0000", "")
+        with pytest.raises(FleetError, match="dpkg --configure -a"):
+            host.records.mark_edited("db", ["/etc/db/edited"])
+
+    @pytest.mark.parametrize("lock", ["lock", "lock-frontend"])
+    def test_a_lock_prevents_a_write(self, host, lock):
+        hold = "import fcntl, sys; f = open(sys.argv[1], 'w'); fcntl.lockf(f, fcntl.LOCK_EX); print(1); sys.stdin.read()"
+        argv = [sys.executable, "-uc", hold, host.root + "/var/lib/dpkg/" + lock]
+        holder = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        try:
+            holder.stdout.readline()
+            with pytest.raises(FleetError, match="locked by another process"):
+                host.records.mark_edited("db", ["/etc/db/edited"])
+        finally:
+            holder.communicate()
+
+    def test_an_obsolete_file_is_not_packed(self, host):
+        host.records.restore("db", {"/etc/db/edited": "1" * 32 + " obsolete"})
+        assert "/etc/db/edited" not in host.archives.members(host.rebuild()["path"])
