@@ -37,6 +37,10 @@ _value:
 """
 
 FUNCTIONS = {
+    "_influxdb.indexes": (
+        "rollback_index_findings",
+        "storage",
+    ),
     "_influxdb.node": (
         "asked",
         "asked_again",

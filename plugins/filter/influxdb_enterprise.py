@@ -53,6 +53,10 @@ FUNCTIONS = {
         "of_key",
         "preflight",
     ),
+    "_influxdb_enterprise.indexes": (
+        "index_findings",
+        "storage",
+    ),
     "_influxdb_enterprise.node": (
         "addresses",
         "config_path",

@@ -99,6 +99,11 @@ tsi1:
   returned: success
   type: list
   elements: str
+compacted:
+  description: Names of the databases whose series file was compacted by C(influx_inspect buildtsi -compact-series-file).
+  returned: success
+  type: list
+  elements: str
 others:
   description: Paths of what lies where shards belong and is none, such as the C(NUMBER.tsm) that an interrupted influx_tsm leaves.
   returned: success

@@ -138,6 +138,7 @@ options:
       - Folders in which the data of the service lies. Scripts of packages may give them to another user, or to everybody. Owner and mode
         are put right before the service starts, in both directions, and those of the folders that these lie in.
       - Paths that are not there do not matter.
+      - The runtime directory C(/var/run/SERVICE) need not be listed. It is always restored if a package script removes it.
     type: list
     elements: path
     default: []
@@ -163,6 +164,35 @@ options:
         description: What to look for in it, as in a shell, for example V(*/_series).
         type: str
         required: true
+  storage:
+    description:
+      - For InfluxDB 1.x. Keeps series files and indexes correct in both directions.
+      - From 1.11, disables the series file compaction in the packaged start scripts. This adds C(/etc/default/SERVICE.dbfleet), loaded by
+        a systemd drop-in or by a line in C(/etc/default/SERVICE). A rollback to an earlier version removes both.
+      - A rollback moves compacted series files and incompatible tsi1 files aside, and the old version rebuilds them. Each database keeps
+        its index type, unless the old version cannot build tsi1. RV(notes) name the databases and the result.
+    type: dict
+    suboptions:
+      data_dir:
+        description: The server's data directory.
+        type: path
+        required: true
+      wal_dir:
+        description: Its WAL directory.
+        type: path
+        required: true
+      from_version:
+        description: The version before the upgrade, also with O(state=restored).
+        type: str
+        required: true
+      to_version:
+        description: The version after the upgrade.
+        type: str
+        required: true
+      index_version:
+        description: The configured index type. A database with shards of both types gets this one when its index is rebuilt.
+        type: str
+        default: inmem
   metastore:
     description:
       - For InfluxDB 0.10 and 0.11, whose metastore later releases do not read. After the stop, the new program restores it from a backup,
@@ -480,6 +510,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call, detach
@@ -505,6 +536,13 @@ FILE = {
 LEFT = {
     "folder": {"type": "path", "required": True},
     "pattern": {"type": "str", "required": True},
+}
+STORAGE = {
+    "data_dir": {"type": "path", "required": True},
+    "wal_dir": {"type": "path", "required": True},
+    "from_version": {"type": "str", "required": True},
+    "to_version": {"type": "str", "required": True},
+    "index_version": {"type": "str", "default": "inmem"},
 }
 METASTORE = {
     "meta_dir": {"type": "path", "required": True},
@@ -550,6 +588,7 @@ ARGUMENTS = {
     "folders": {"type": "list", "elements": "path", "default": []},
     "keep_unit": {"type": "bool", "default": False},
     "left_by_new": {"type": "list", "elements": "dict", "options": LEFT, "default": []},
+    "storage": {"type": "dict", "options": STORAGE},
     "metastore": {"type": "dict", "options": METASTORE},
     "shards": {"type": "dict", "options": SHARDS},
     "snapshot": {"type": "dict", "options": SNAPSHOT},
@@ -574,7 +613,8 @@ def swap(parameters, check_mode):
     node = node_from(parameters, store.log)
     data = data_changes(parameters, store.kept, node.run_command, node.now)
     restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.kept), (node.probe.host, node.probe.port))
-    call = Call(request_from(parameters), node, store, detach, restore + data, snapshots)
+    hooks = swap_hooks(parameters, store.kept, node.run_command)
+    call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
     if result["outcome"] == "failed":
         raise FleetError(result["error"], **result)

@@ -35,6 +35,18 @@ WORST = (
 )
 """What a complaint looks like, the surest sign first."""
 
+CRASH = re.compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")
+SIGNAL = re.compile(r"^\[signal SIG")
+"""The first lines of a Go crash report. Hundreds of lines of stack traces follow."""
+
+
+def excerpt(lines, count):
+    # type: (List[str], int) -> List[str]
+    """Return count lines of a log: the beginning of its last crash report, or else its end."""
+    lines = [line for line in lines if line.strip()]
+    crashes = [number for number, line in enumerate(lines) if CRASH.match(line)]
+    return lines[crashes[-1] :][:count] if crashes else lines[-count:]
+
 
 def complaint(lines):
     # type: (List[str]) -> str
@@ -46,6 +58,8 @@ def complaint(lines):
     for number, line in enumerate(lines):
         if DPKG_ERROR.match(line):
             return _of_dpkg(lines, number)[:LONGEST]
+        if CRASH.match(line):
+            return " ".join([line] + [one for one in lines[number + 1 : number + 2] if SIGNAL.match(one)])[:LONGEST]
     for pattern in WORST:
         for line in lines:
             if pattern.search(line):

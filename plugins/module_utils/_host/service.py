@@ -12,9 +12,13 @@ import collections
 import os
 import re
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import excerpt
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -31,6 +35,10 @@ of the type forking or notify decides."""
 # systemd ends a stop by itself (TimeoutStopSec, 90 s by default); influxd's init script kills after 30 s.
 STOP_LIMIT = 600.0
 TAIL = 10
+MTIME_SLACK = 0.05
+LOG_BYTES = 4 << 20
+LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.IGNORECASE | re.MULTILINE)
+"""How init scripts and their defaults files name the daemon's log."""
 
 DROP_INS = "{0}/systemd/system/{1}.d"
 """Below /run they are gone with the next boot at the latest."""
@@ -81,6 +89,20 @@ class Systemd(object):
         # type: () -> State
         shown = self._run(["systemctl", "show", "-p", "ActiveState", "-p", "SubState", "-p", "MainPID", self.name])
         return systemd_state(dict(line.partition("=")[::2] for line in shown.out.splitlines()))
+
+    def daemon_exited(self, since):
+        # type: (float) -> bool
+        """Return whether the unit's PID file, written since that time, names a process that is gone.
+
+        systemd does not watch the daemon of a forking unit until the start script returns, and InfluxDB's waits for the API forever.
+        """
+        path = self._run(["systemctl", "show", "-p", "PIDFile", self.name]).out.strip().partition("=")[2]
+        try:
+            written = os.stat(path).st_mtime
+        except OSError:
+            return False
+        pid = read_text(path).strip()
+        return written >= since - MTIME_SLACK and pid.isdigit() and not os.path.exists("/proc/" + pid)
 
     def enabled(self):
         # type: () -> Optional[bool]
@@ -166,7 +188,7 @@ class Systemd(object):
         unit = self.name if "." in self.name else self.name + ".service"
         argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0}".format(int(since)), "_SYSTEMD_UNIT=" + unit]
         lines = [line for line in self._run(argv).out.splitlines() if line.strip() and not line.startswith("-- ")]
-        return lines[-TAIL:]  # with --since, -n would be the first ones
+        return excerpt(lines, TAIL)  # with --since, -n would be the first ones
 
     def adopt(self, pid):
         # type: (int) -> None
@@ -208,6 +230,7 @@ class Sysv(object):
         self._launch = launch
         self._finish = finish
         self._run = run
+        self._logs = {}  # type: Dict[str, int]
 
     def files(self):
         # type: () -> List[str]
@@ -259,12 +282,19 @@ class Sysv(object):
 
     def start(self):
         # type: () -> Any
+        named = [log for path in self.files() for log in LOG_FILE.findall(read_text(path))]
+        self._logs = {log: os.path.getsize(log) if os.path.isfile(log) else 0 for log in named}
         return self._launch(["service", self.name, "start"])
 
     def last_lines(self, since):
         # type: (float) -> List[str]
-        """Nothing: where a script sends the log of its program is its own affair."""
-        return []
+        """Return what was logged since start() to the files that the script names."""
+        lines = []  # type: List[str]
+        for path in filter(os.path.isfile, sorted(self._logs)):
+            with open(path, "rb") as log:
+                log.seek(max(self._logs[path], os.path.getsize(path) - LOG_BYTES))
+                lines += to_native(log.read(LOG_BYTES).decode("utf-8", "replace")).splitlines()
+        return excerpt(lines, TAIL)
 
     def adopt(self, pid):
         # type: (int) -> None

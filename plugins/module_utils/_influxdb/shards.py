@@ -31,6 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     unreadable,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import SERIES, is_compacted
 
 try:
     from typing import Any, BinaryIO, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -43,9 +44,6 @@ FOLDERS = {
     "wal_dir": {"type": "path", "default": "/var/lib/influxdb/wal"},
 }  # type: Dict[str, Dict[str, Any]]
 """The options of modules that work in a server's folders, as the fragment influxdb_folders documents them."""
-
-SERIES = "_series"
-"""The series file of a database, from 1.5: sparse, made again from the shards where it is missing, and in no backup."""
 
 FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
 
@@ -77,6 +75,7 @@ def survey(params):
         "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
         "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
         "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
+        "compacted": [plain(name) for name in listed(folders["data"]) if is_compacted(os.path.join(folders["data"], name))],
         "others": others,
         "metastore": metastore(trees["meta"].path),
         "misread": [plain(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],

@@ -12,6 +12,7 @@ import functools
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.outage import watch_outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Starting
 
 try:
@@ -58,6 +59,8 @@ class Back(object):
         # type: () -> None
         self._refuse_impossible()
         self.journal.attempt(self.copies.seal_kept)
+        if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
+            self.journal.attempt(self.copies.mark_started)
         self.site.snapshots.begin_rollback(self.journal.note)
         if self.serves_now:
             self.site.prepare_snapshot()
@@ -126,11 +129,9 @@ class Back(object):
         paths = [self.request.rollback_package.path] if self.install_due else []
         paths += [one.path for one in self.site.missing()]
         if paths:
-            begun = self.node.now()
             self._guard_conffiles(self.site.conffiles.begin)
-            self.site.install(paths)
-            if not self.node.service.state().running:
-                self.journal.was_down_since(begun)
+            with watch_outage(self.node, self.site.process(self.node.service.state()), self.journal):
+                self.site.install(paths)
         self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
 
@@ -144,7 +145,8 @@ class Back(object):
 
     def service(self):
         # type: () -> Optional[bool]
-        return bool(self.site.footing.put_right(back=True))
+        changed = self.site.footing.put_right(back=True)
+        return self.site.hooks.restore_service(restarts=not self.untouched) or bool(changed)
 
     def reload(self):
         # type: () -> Optional[bool]
@@ -161,8 +163,9 @@ class Back(object):
             return False
         moved = self.site.set_aside()
         if moved:
-            self.journal.note("what the new release added to the data was moved away: {0}".format(", ".join(moved)))
-        return bool(moved)
+            more = " and {0} more".format(len(moved) - 5) if len(moved) > 5 else ""
+            self.journal.note("what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more))
+        return self.site.hooks.downgrade_data(self.journal.note) or bool(moved)
 
     def start(self):
         # type: () -> Optional[bool]

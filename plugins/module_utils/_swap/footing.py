@@ -16,6 +16,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -50,6 +51,7 @@ class Footing(object):
         return {
             "enabled": self.node.service.enabled(),
             "service": [{"path": path, "stays": self._stays(path, package)} for path in files],
+            "runtime": runtime.record([self.node.service.name, package], self.node.processes),
             "folders": [dict(tools.ownership(path), below=False) for path in sorted(above)]
             + [dict(tools.ownership(path), below=True) for path in folders],
         }
@@ -65,6 +67,7 @@ class Footing(object):
         before = self.copies.before()
         changed = self.copies.put_service_back(all_of_it=back)
         changed += [entry["path"] for entry in before.get("folders", []) if tools.own_again(entry)]
+        changed += runtime.restore(before.get("runtime", []), self.node.processes)
         if before.get("enabled") is False and self.node.service.enabled():
             self.node.service.disable()
         return changed

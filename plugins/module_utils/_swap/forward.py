@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.back import Back, standing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.outage import watch_outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Starting
 
@@ -124,15 +125,16 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.install_due:
             return False
-        begun = self.node.now()
         self.site.conffiles.begin(self.site.package_names())
+        self.site.hooks.configure_service(self.journal.note)
         self.node.packages.remove([one.name for one in self.site.displaced()])
         if self.request.stop_first:
             self._install_held()
         else:
-            self.site.install([self.request.package.path])
+            with watch_outage(self.node, self.look.process, self.journal):
+                self.site.install([self.request.package.path])
         if self.look.process is not None and not self.request.stop_first and not self.node.processes.alive(self.look.process):
-            self.journal.was_down_since(begun)
+            self.journal.went_down()
             self.journal.note("the package's own scripts, or a crash, ended the old process during the installation")
         return True
 
@@ -167,7 +169,7 @@ class Forward(object):
         changed = self.site.footing.put_right(back=False)
         if changed:
             self.journal.note("the package replaced or changed {0}; they are as before again".format(", ".join(changed)))
-        return bool(changed)
+        return self.site.hooks.configure_service(self.journal.note) or bool(changed)
 
     def reload(self):
         # type: () -> Optional[bool]

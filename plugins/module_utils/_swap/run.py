@@ -27,6 +27,7 @@ try:
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -39,13 +40,13 @@ LOCK_ATTEMPTS = 3
 class Call(object):
     """spawn(action, log) runs action in a process that outlives this one and inherits its lock."""
 
-    def __init__(self, request, node, store, spawn, data=(), snapshots=NO_SNAPSHOTS):
-        # type: (Request, Node, Store, Callable[[Callable[[], None], str], None], Sequence[DataChange], Snapshots) -> None
+    def __init__(self, request, node, store, spawn, data=(), snapshots=NO_SNAPSHOTS, hooks=None):
+        # type: (Request, Node, Store, Callable[[Callable[[], None], str], None], Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
         self.request = request
         self.node = node
         self.store = store
         self.spawn = spawn
-        self.site = Site(request, node, Copies(store.kept), data, snapshots)
+        self.site = Site(request, node, Copies(store.kept), data, snapshots, hooks)
 
     def predict(self):
         # type: () -> Dict[str, Any]

@@ -22,10 +22,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.footing import Footing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, wanted_properties
 
 try:
-    from typing import Any, Callable, List, Sequence  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, List, Optional, Sequence  # noqa: F401 (read by type comments)
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe  # noqa: F401
@@ -52,14 +53,15 @@ STAY = 1.0
 class Site(object):
     """What both directions need of the node and of the copies. data: what the product has to do to its data, in that order."""
 
-    def __init__(self, request, node, copies, data, snapshots=NO_SNAPSHOTS):
-        # type: (Request, Node, Copies, Sequence[DataChange], Snapshots) -> None
+    def __init__(self, request, node, copies, data, snapshots=NO_SNAPSHOTS, hooks=None):
+        # type: (Request, Node, Copies, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
         self.request = request
         self.node = node
         self.copies = copies
         self.footing = Footing(request, node, copies)
         self.conffiles = ConffileGuard(node.packages, copies.folder)
         self.data = data
+        self.hooks = hooks or Hooks()
         self.snapshots = snapshots
 
     def package_name(self):
@@ -232,6 +234,7 @@ class Starting(object):
         self._position = node.log.position()
         self._next = node.clock() + WATCH_PAUSE
         self._states = []  # type: List[State]
+        self._exited = False
 
     def wait(self, probe, answered):
         # type: (Probe, Callable[[], None]) -> None
@@ -275,6 +278,11 @@ class Starting(object):
         if code:
             return "starting the service failed (exit code {0})".format(code)
         state = self._node.service.state()
+        # Seen twice, because a daemon may write its PID file again after it forks.
+        seen, self._exited = self._exited, state.starting and self._node.service.daemon_exited(self._since)
+        if seen and self._exited:
+            self._node.service.stop()  # its start script would wait forever, and block the next start
+            return "the server process exited during startup"
         self._states.append(state if code == 0 else state._replace(running=True, failed=False))
         return failure(self._states)
 

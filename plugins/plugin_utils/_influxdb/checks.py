@@ -268,6 +268,12 @@ def _limits(part: str) -> Callable[[Facts, Target], str]:
     return told
 
 
+def _superseded(node: Facts, target: Target) -> str | None:
+    if target.release not in ((1, 12, 2), (1, 12, 3)):
+        return None
+    return f"{target.version} is superseded by 1.12.4, which fixes a crash of the tsi1 index under concurrent writes and queries"
+
+
 CHECKS = (
     Check(
         "service-unknown",
@@ -327,6 +333,7 @@ CHECKS = (
     ),
     Check("api-off", "error", "the HTTP API is on", ("api.reached",), _api_off, HTTP_OFF.remedy),
     *STORAGE_CHECKS,
+    Check("target-superseded", "warning", "the target has known defects", (), _superseded, "upgrade to 1.12.4 instead"),
     Check("series-limits", "warning", "the target limits series", ("version",), _limits("message"), _limits("remedy")),
     Check(
         "backup-kind",

@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import backup_bytes, check
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.indexes import index_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import local_url
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
@@ -65,16 +66,12 @@ RAFT_BEFORE = (0, 12)
 ADDITIONS = (
     ((1, 5), "data_dir", "*/_series"),
     ((1, 5), "wal_dir", "*/_series"),
-    ((1, 5), "data_dir", "*/*/*/index"),
-    ((1, 7), "data_dir", "*/*/*/index"),
     ((1, 11), "data_dir", "*/*/*/fields.idx*"),
 )
 """What a release adds to the data, or writes in another way, and earlier ones misread without a word: release, folder, pattern.
 
-Up to 1.4, the parts 00 to 07 of a database's series file are taken for its shards 0 to 7, which hides these. An index of
-1.7 has the version number of one of 1.6 and other content. From 1.11, part of the field index is in a file of its own. All
-of it is made again from the data where it is missing; a shard without an index folder has its index in memory (observed on
-1.3.9, 1.4.3, 1.6.7 and 1.8.10).
+Up to 1.4, the parts 00 to 07 of a database's series file are taken for its shards 0 to 7, which hides these. From 1.11,
+part of the field index is in a file of its own. Both are rebuilt from the data. For tsi1 indexes, see indexes.py.
 """
 
 SERVICE_FOLDERS = ("/var/log/influxdb",)
@@ -147,6 +144,7 @@ def asked(node: Facts, answer: Facts | None, shards: Facts | None, old: str, wis
     if shards and shards.get("formats"):
         known["shards"] = {key: shards[key] for key in SHARDS}
         known["shards"]["data_free"] = shards["disk"][node["settings"]["data_dir"]]["free"]
+        known["shards"]["compacted"] = shards.get("compacted", [])
         known["owners"] = shards["owners"]
     elif shards and "msg" in shards:
         known["folders_error"] = shards["msg"]
@@ -383,7 +381,7 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, way_back: F
     if parse(node["version"]) is None:  # the planner refuses it; what could be said of a release would be a guess
         return _without_effects(check(node, target, OF_ANY))
     if same(node["version"], target):
-        return _without_effects(check(node, target, AT_TARGET))
+        return _without_effects(check(node, target, AT_TARGET)) + index_findings(node, target)
     known: dict[str, Any] = {"rollback": _way_back(node, way_back)}
     if "findings" in merged:
         known["config_findings"] = merged["findings"]
@@ -396,6 +394,7 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, way_back: F
         *of_restart(node["service"]),
         *_would_fail(node),
         *_without_effects(check({**node, **known}, target)),
+        *index_findings(node, target),
     ]
 
 

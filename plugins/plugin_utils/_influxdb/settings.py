@@ -133,6 +133,7 @@ def settings(
         "meta_dir": look.text(("meta", "dir"), keys.PATHS["meta", "dir"]),
         "data_dir": look.text(("data", "dir"), keys.PATHS["data", "dir"]),
         "wal_dir": look.text(("data", "wal-dir"), keys.PATHS["data", "wal-dir"]),
+        "index_version": look.text(("data", "index-version"), "inmem"),
     }
 
 

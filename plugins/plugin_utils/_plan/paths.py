@@ -66,6 +66,11 @@ _ENTERPRISE = Note(
     "This path was proved with InfluxDB Cluster, which follows InfluxDB Enterprise; Enterprise itself is not public. "
     "Take a backup of your own first (influxd-ctl backup)."
 )
+_NO_COMPACTION = Note(
+    "From 1.11, packaged start scripts can compact the series files, which can corrupt tsi1 indexes. The upgrade "
+    "disables that step (/etc/default/influxdb.dbfleet) and leaves the indexes as they are.",
+    (1, 11),
+)
 _NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3, 5)))
 _BY_REPLICATION = (
     Step("replicate every database into the new cluster, and copy who may use it"),
@@ -113,6 +118,7 @@ PATHS: tuple[Path, ...] = (
             Note(
                 "InfluxData calls 1.8 to 1.11 a large jump and advises to try it on a copy of the node first.", (1, 11)
             ),
+            _NO_COMPACTION,
         ),
     ),
     Path(
@@ -281,6 +287,7 @@ PATHS: tuple[Path, ...] = (
                 "From 1.12, a node with HTTPS does not start where others than the service can read its private key (mode 0600).",
                 (1, 12),
             ),
+            _NO_COMPACTION,
         ),
     ),
     Path(

@@ -21,9 +21,9 @@
     keep:
       - "{{ influxdb_node.settings.meta_dir }}"
     folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"
-    # The unit of 1.8.7 and later waits for an answer at the packaged address, for ever, and that of 1.11.2 and later rewrites the series
-    # file at each start.
+    # The unit of 1.8.7 and later waits for an answer at the packaged address, for ever.
     keep_unit: true
+    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ (influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm)) if influxdb_convert_shards | bool else omit }}"

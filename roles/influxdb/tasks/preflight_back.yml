@@ -39,3 +39,8 @@
       vars:
         __influxdb_before: "{{ __influxdb_metadata.results[0] }}"
         __influxdb_now: "{{ __influxdb_metadata.results[1] }}"
+
+- name: Report the indexes that the rollback rebuilds
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ fleet_findings
+      + (influxdb_node | dbfleet.upgrade.influxdb('rollback_index_findings', fleet_kept, hostvars['localhost'].fleet_run.direction)) }}"

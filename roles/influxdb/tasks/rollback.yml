@@ -20,6 +20,7 @@
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_service }}"
+    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm) }}"

@@ -11,6 +11,10 @@
         fleet_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('preflight', fleet_target_version,
           __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_nodes, influxdb_enterprise_offer) }}"
 
+- name: Check the indexes of a data node
+  ansible.builtin.include_tasks: indexes.yml
+  when: influxdb_enterprise_node.kind == 'data'
+
 - name: Check whether the balancers can do without the node
   when:
     - influxdb_enterprise_behind | length > 0

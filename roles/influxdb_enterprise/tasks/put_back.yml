@@ -6,6 +6,7 @@
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_enterprise_node.service.name }}"
+    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
     left_by_new: "{{ influxdb_enterprise_left }}"
     stop_first: "{{ influxdb_enterprise_rewritten }}"
     rollback_package: "{{ __influxdb_enterprise_old | dbfleet.upgrade.fleet('swap_package') }}"

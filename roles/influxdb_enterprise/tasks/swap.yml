@@ -14,6 +14,7 @@
     folders: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('folders') }}"
     # The unit of 1.8.7 and later waits for an answer at the packaged address, and systemd ends a start that takes long.
     keep_unit: true
+    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
     left_by_new: "{{ influxdb_enterprise_added }}"
     snapshot: "{{ (influxdb_enterprise_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.to, influxdb_enterprise_ready_timeout) }}"

@@ -85,7 +85,7 @@ def test_programs_that_install_leave_their_words_in_the_log(tmp_path):
 def test_each_call_without_a_run_is_a_run_of_its_own(tmp_path, monkeypatch):
     runs = []
 
-    def note(request, node, store, spawn, data):
+    def note(request, node, store, spawn, data, *_extensions):
         runs.append(request.run)
         raise FleetError("seen")
 

@@ -139,6 +139,9 @@ class Host(object):
 
     wanted = True
 
+    def daemon_exited(self, _since):
+        return False
+
     def enabled(self):
         return self.is_enabled
 
@@ -344,22 +347,22 @@ class CountedStore(Store):
         super(CountedStore, self).write(record)
 
 
-def call_for(host, request, data=()):
+def call_for(host, request, data=(), hooks=None):
     probes = FakeProbe(host, NEW), FakeProbe(host, OLD)
     store = CountedStore(host, request.id)
     log = Log(host.path("swap.log"))
     times = (time.time, host.clock, host.sleep)
     node = Node(host, host, host, probes[0], probes[1], log, host.run_command, lambda job, limit: 0, *times)
-    return Call(request, node, store, lambda action, log: action(), data)
+    return Call(request, node, store, lambda action, log: action(), data, hooks=hooks)
 
 
 RUNS = itertools.count()
 
 
-def swap(host, data=(), **changes):
+def swap(host, data=(), hooks=None, **changes):
     """One call, as a run of its own unless told otherwise."""
     changes.setdefault("run", "run {0}".format(next(RUNS)))
-    return call_for(host, request_for(host, **changes), data).perform(20.0)
+    return call_for(host, request_for(host, **changes), data, hooks).perform(20.0)
 
 
 def killed_swap(host, at, **changes):

@@ -385,7 +385,7 @@ def test_a_second_server_beside_the_service_is_not_our_business() -> None:
 
 
 def test_every_check_can_fire_and_can_fail_to_look() -> None:
-    names = {one.id for one in CHECKS}
+    names = {one.id for one in CHECKS} - {"target-superseded"}  # which needs no facts about the node
     assert names == {case[0] for case in FIRES} | {"series-limits"}
     assert names | {"config-findings"} == set().union(*(checks for _fact, checks in CANNOT_LOOK))
     blind = " ".join(one["message"] for one in check({}, "1.4.3"))

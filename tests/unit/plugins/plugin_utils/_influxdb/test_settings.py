@@ -25,6 +25,7 @@ DEFAULTS = {
     "meta_dir": "/var/lib/influxdb/meta",
     "data_dir": "/var/lib/influxdb/data",
     "wal_dir": "/var/lib/influxdb/wal",
+    "index_version": "inmem",
 }
 
 

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import node
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import indexes, node
 
 KINDS = {"meta": ("influxdb-meta", "influxd-meta"), "data": ("influxdb-data", "influxd")}
 MEMBERS = [
@@ -250,3 +250,16 @@ def test_the_last_data_node_counts_for_all_that_are_not_proved() -> None:
         {"host": "a", "id": "A"},
         {"host": "b", "id": open_change["id"]},
     ]
+
+
+def test_only_data_nodes_whose_engine_changes_get_index_handling() -> None:
+    enterprise = known("data", package={**known("data")["package"], "upstream": "1.6.6-c1.6.6"})
+    assert indexes.storage(enterprise, "1.6.6", "1.12.4")["to_version"] == "1.12.4"
+    assert indexes.storage(known("data"), "1.1.2", "1.2.0") == indexes.storage(known("meta"), "1.6.6", "1.12.4") == {}
+    shards = {"shards": [{"database": "app", "index": one} for one in ("inmem", "tsi1")]}
+    for one, seen, target, expected in (
+        (enterprise, shards, "1.12.4", ["index-mixed", "index-rebuild"]),
+        (known("data"), shards, "1.8.11-c1.2.0", ["index-mixed"]),
+        (enterprise, {"msg": "denied"}, "1.12.4", ["index-unchecked"]),
+    ):
+        assert [found["id"] for found in indexes.index_findings(one, seen, target, "upgrade")] == expected

@@ -346,7 +346,7 @@ def test_what_cannot_be_undone_says_why() -> None:
         ("1.4.2", "1.4.3", []),
         ("1.2.4", "1.3.0", ["8083", "going back"]),
         ("0.13.0", "1.0.0", []),
-        ("1.8.10", "1.12.4", ["large jump"]),
+        ("1.8.10", "1.12.4", ["large jump", "compact the series files"]),
     ],
 )
 def test_notes_are_about_the_releases_on_the_way(start: str, target: str, words: list[str]) -> None:

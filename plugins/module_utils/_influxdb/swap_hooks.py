@@ -1,0 +1,78 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The storage option of node_swap: protect InfluxDB's series files and indexes across a version change."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.compaction_guard import CompactionGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reindex import Reindex
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import COMPACTS_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
+
+try:
+    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def swap_hooks(parameters, copies_dir, run_command):
+    # type: (Dict[str, Any], str, Callable[..., Any]) -> Hooks
+    """Return the hooks for the parameters of node_swap."""
+    if not parameters.get("storage"):
+        return Hooks()
+    return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
+
+
+class StorageHooks(Hooks):
+    """Guards every version that would compact its series files, and resets indexes during a rollback."""
+
+    def __init__(self, params, guard, copies_dir, run_command):
+        # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
+        self.old, self.new = _version(params, "from_version"), _version(params, "to_version")
+        self.guard = guard
+        self.copies_dir = copies_dir
+        self.reindex = Reindex(params, self.old, self.new, run_command)
+
+    def configure_service(self, note):
+        # type: (Callable[[str], None]) -> bool
+        first = not os.path.exists(self.guard.functions)
+        changed = self.new >= COMPACTS_SINCE and self.guard.install()
+        if changed and first:
+            note("series file compaction at startup is disabled by {0}, loaded from {1}".format(self.guard.functions, self.guard.loader))
+        return changed
+
+    def restore_service(self, restarts):
+        # type: (bool) -> bool
+        if self.old >= COMPACTS_SINCE and (restarts or self._was_guarded()):
+            return self.guard.install()
+        return self.guard.remove()
+
+    def _was_guarded(self):
+        # type: () -> bool
+        """Return whether the guard predates this swap. A swap that has saved no copies has not changed anything yet."""
+        copies = Copies(self.copies_dir)
+        if not copies.before():
+            return self.guard.is_loaded_by(self.guard.loader)
+        former = copies.former(self.guard.loader)
+        return bool(former) and self.guard.is_loaded_by(os.path.join(self.copies_dir, former["copy"]))
+
+    def downgrade_data(self, note):
+        # type: (Callable[[str], None]) -> bool
+        return self.reindex.run(note)
+
+
+def _version(params, name):
+    # type: (Dict[str, Any], str) -> Tuple[int, ...]
+    found = FORM.match(params[name])
+    if not found:
+        raise FleetError("storage.{0} is {1!r}".format(name, params[name]), "a version such as 1.8.10")
+    return tuple(int(part) for part in found.group("release").split("."))

@@ -1,0 +1,33 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Points at which a product extends the swap's own steps."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+try:
+    from typing import Callable  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Hooks(object):
+    """The default: nothing to do. Every hook is idempotent and returns whether it changed the node; note() adds a line to the report."""
+
+    def configure_service(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Prepare the service definition for the new version. Runs before and after the installation."""
+        return False
+
+    def restore_service(self, restarts):
+        # type: (bool) -> bool
+        """Prepare the service definition for the old version. restarts is false if the original process is still running."""
+        return False
+
+    def downgrade_data(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Make data that the new version has opened readable for the old one. The service is stopped."""
+        return False

@@ -1,0 +1,66 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Restore a service's runtime directory after a package script has removed it.
+
+Debian's InfluxDB package deletes /var/run/influxdb on every upgrade. The server cannot create its socket without the directory, and an
+init script cannot stop the server without the PID file.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RUN = "/var/run"
+
+
+def record(names, processes):
+    # type: (List[str], Any) -> List[Dict[str, Any]]
+    """Return the runtime directories of these names with their subdirectories and live PID files, parents first."""
+    entries = []
+    for name in sorted(set(filter(None, names))):
+        for directory, _directories, children in os.walk(os.path.join(RUN, name)):
+            entries.append(files.ownership(directory))
+            for path in (os.path.join(directory, child) for child in children if child.endswith(".pid")):
+                text = read_text(path).strip() if os.path.isfile(path) else ""
+                process = processes.process(int(text)) if text.isdigit() else None
+                if process:
+                    entries.append(dict(files.ownership(path), pid=process.pid, ticks=process.ticks))
+    return entries
+
+
+def restore(entries, processes):
+    # type: (List[Dict[str, Any]], Any) -> List[str]
+    """Restore what record() returned, and return the changed paths. A PID file is restored only while its process is running."""
+    return [entry["path"] for entry in entries if (_restore_pid_file(entry, processes) if "pid" in entry else _restore_directory(entry))]
+
+
+def _restore_directory(entry):
+    # type: (Dict[str, Any]) -> bool
+    missing = not os.path.lexists(entry["path"])
+    if missing:
+        os.mkdir(entry["path"], 0o700)
+    return (not os.path.islink(entry["path"]) and files.own_again(dict(entry, below=False))) or missing
+
+
+def _restore_pid_file(entry, processes):
+    # type: (Dict[str, Any], Any) -> bool
+    process = processes.process(entry["pid"])
+    if os.path.lexists(entry["path"]) or process is None or process.ticks != entry["ticks"]:
+        return False
+    with os.fdopen(os.open(entry["path"], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as stream:
+        stream.write("{0}\n".format(entry["pid"]))
+        os.fchown(stream.fileno(), entry["uid"], entry["gid"])
+        os.fchmod(stream.fileno(), entry["mode"])
+    return True

@@ -1,0 +1,117 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What an upgrade or a rollback does to series files and indexes: the option for node_swap, and the findings for the plan."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reindex import (
+    INMEM2TSI_SINCE,
+    tsi_format_changes,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import COMPACTS_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, fact, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
+
+FIELD_INDEX_CHANGES = (1, 11)
+"""A rollback across this version removes the field index, so the old server reads the keys of every shard again."""
+
+
+def storage(node: Facts, old: str, new: str) -> dict[str, str]:
+    """Return the storage option of node_swap for an upgrade from old to new, or for its rollback."""
+    settings = {name: node["settings"][name] for name in ("data_dir", "wal_dir", "index_version")}
+    return {**settings, "from_version": old, "to_version": new}
+
+
+def index_findings(node: Facts, target: str) -> list[Finding]:
+    """Return the findings for an upgrade to target, which the node may run already."""
+    found = _mixed(node) + _compacted(node)
+    if same(node["version"], target):
+        return found
+    return found + _rebuild(node, node["version"], target, "info")
+
+
+def rollback_index_findings(node: Facts, kept: Facts, direction: str) -> list[Finding]:
+    """Return the findings for a rollback or recovery, none of which blocks it. kept is fleet_kept."""
+    change = kept["unfinished"] or (kept["last"] if direction == "rollback" else None)
+    return _mixed(node) + _rebuild(node, change["source"], change["target"], "warning") if change else []
+
+
+def _types(node: Facts) -> dict[str, set[str]]:
+    """Return the index types in use, by database."""
+    found: dict[str, set[str]] = {}
+    for shard in fact(node, "shards.shards") or ():
+        if shard.get("index"):
+            found.setdefault(shard["database"], set()).add(shard["index"])
+    return found
+
+
+def _mixed(node: Facts) -> list[Finding]:
+    configured = fact(node, "settings.index_version")
+    types = {name: used for name, used in _types(node).items() if name != "_internal"}
+    mixed = [name for name, used in types.items() if len(used) > 1]
+    soon = [name for name, used in types.items() if configured not in used]
+    parts = [f"Databases with both inmem and tsi1 shards: {some(mixed)}"] if mixed else []
+    if soon:
+        parts.append(f"Databases that become mixed with their next shard (index-version is {configured}): {some(soon)}")
+    if not parts:
+        return []
+    return [
+        finding(
+            "index-mixed",
+            "warning",
+            f"{'. '.join(parts)}. InfluxDB refuses DELETE and DROP SERIES in a database with mixed index types",
+            "choose one type in [data] index-version and stop the service; for tsi1, run influx_inspect buildtsi as the"
+            " service user; for inmem, remove the index directory of every shard",
+        )
+    ]
+
+
+def _compacted(node: Facts) -> list[Finding]:
+    types = _types(node)
+    names = [name for name in fact(node, "shards.compacted") or () if "tsi1" in types.get(name, ())]
+    if not names:
+        return []
+    return [
+        finding(
+            "series-compacted",
+            "warning",
+            f"Databases with a tsi1 index and a compacted series file: {some(names)}. If series were dropped before the"
+            " compaction, tag filters can select the wrong series, in DROP SERIES too",
+            "rebuild the index and disable the compaction at startup: see 'Repairing a node' in docs/influxdb_indexes.md",
+        )
+    ]
+
+
+def _rebuild(node: Facts, old: str, new: str, severity: str) -> list[Finding]:
+    before, after = release(old), release(new)
+    tsi1 = [name for name, used in _types(node).items() if "tsi1" in used]
+    compacted = fact(node, "shards.compacted") if after >= COMPACTS_SINCE else []
+    if tsi1 and tsi_format_changes(before, after) and before < INMEM2TSI_SINCE:
+        return [
+            finding(
+                "index-rollback-inmem",
+                "warning",
+                f"A rollback to {old} changes the index of {some(tsi1)} from tsi1 to inmem: {old} cannot build tsi1 from existing data",
+                'check that the node has enough memory, and set index-version = "inmem" after the rollback',
+            )
+        ]
+    parts = [f"the compacted series files and the indexes of {some(compacted)}"] if compacted else []
+    if tsi1 and tsi_format_changes(before, after):
+        parts.append(f"the tsi1 indexes of {some(tsi1)}")
+    elif tsi1 and before < FIELD_INDEX_CHANGES <= after:
+        parts.append("the field index of every shard")
+    if not parts:
+        return []
+    mixed = any(len(used) > 1 for used in _types(node).values())
+    exception = f"; a mixed one whose index is rebuilt becomes {node['settings']['index_version']}" if mixed else ""
+    return [
+        finding(
+            "index-rebuild",
+            severity,
+            f"A rollback to {old} rebuilds {', and '.join(parts)}. Each database keeps its index type{exception}",
+            "the rebuild adds to the rollback's downtime; with millions of series, raise influxdb_ready_timeout"
+            " (influxdb_enterprise_ready_timeout in a cluster)",
+        )
+    ]

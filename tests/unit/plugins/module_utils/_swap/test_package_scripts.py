@@ -1,0 +1,95 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Package and start scripts that remove runtime files, stop the server, or hide its crash."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import threading
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, Sysv
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import outage, runtime
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
+
+host = swaps.host
+CRASH = "lvl=error msg=other\nfatal error: fault\n[signal SIGBUS: bus error]\n\n" + "runtime.throw()\n\tpanic.go:1\n" * 50
+
+
+def test_the_runtime_directory_is_restored_and_the_pid_file_only_for_its_process(host, tmpdir, monkeypatch):
+    monkeypatch.setattr(runtime, "RUN", host.path("run"))
+    tmpdir.ensure("run/influxdb/sockets", dir=True).chmod(0o750)
+    pid_file = tmpdir.join("run/influxdb/influxd.pid")
+    pid_file.write("1\n")
+    install, process = host.install, host.process
+    host.install = lambda path: (tmpdir.join("run/influxdb").remove(), install(path))
+    host.process = lambda pid: process(pid) if pid == host.pid else None
+    swaps.swap(host)
+    assert (swaps.mode_of(host.path("run/influxdb/sockets")), pid_file.read()) == (0o750, "1\n")
+    swaps.swap(host, state="restored")
+    assert os.listdir(host.path("run/influxdb")) == ["sockets"]
+
+
+@pytest.mark.parametrize("state", ["swapped", "restored"])
+def test_downtime_excludes_the_part_of_the_installation_in_which_the_server_responds(host, monkeypatch, state):
+    monkeypatch.setattr(outage, "INTERVAL", 0.001)
+    if state == "restored":
+        swaps.swap(host)
+    install, answer, polls, polled = host.install, host.answer, [], threading.Event()
+
+    def counted():
+        polls.append(1)
+        if len(polls) > 2:
+            polled.set()
+        return answer()
+
+    def slow(path):
+        host.time += 30
+        host.answer = counted
+        assert polled.wait(60)
+        host.running = ""
+        host.time += 10
+        install(path)
+
+    host.install = slow
+    call = swaps.call_for(host, swaps.request_for(host, state=state))
+    call.node = call.site.node = call.node._replace(now=host.clock)
+    assert call.perform(20.0)["downtime"] == 10
+
+
+def test_a_crash_behind_a_waiting_start_script_ends_the_wait(host):
+    host.behaviour[swaps.NEW], host.never_said_up = swaps.MUTE, (swaps.NEW,)
+    host.daemon_exited = lambda since: True
+    result = swaps.swap(host, rollback="manual")
+    assert "the server process exited during startup" in result["error"] and "is not running" in result["error"]
+
+
+@pytest.mark.parametrize("pid,written,expected", [("99999999", 101, True), ("99999999", 99, False), ("1", 101, False), ("", 101, False)])
+def test_only_a_fresh_pid_file_without_a_process_is_a_crash(tmpdir, pid, written, expected):
+    path = tmpdir.join("pid")
+    path.write(pid)
+    path.setmtime(written)
+    assert Systemd("influxdb", None, None, lambda argv: Result(0, "PIDFile={0}\n".format(path), "")).daemon_exited(100) == expected
+
+
+def test_the_signal_is_found_in_the_journal():
+    service = Systemd("influxdb", None, None, lambda argv: Result(0, CRASH, ""))
+    assert complaint(service.last_lines(0)) == "fatal error: fault [signal SIGBUS: bus error]"
+
+
+@pytest.mark.parametrize("logged,expected", [(CRASH, "fatal error: fault [signal SIGBUS: bus error]"), ("run: no port", "run: no port")])
+def test_the_log_of_an_init_script_is_read_from_this_start_on(tmpdir, logged, expected):
+    log, script = tmpdir.join("log"), tmpdir.join("init")
+    log.write("panic: last year\n")
+    script.write("  STDERR={0}\n".format(log))
+    service = Sysv("influxdb", lambda argv: log.write(logged, "a"), None)
+    service.files = lambda: [str(script)]
+    service.start()
+    assert complaint(service.last_lines(0)) == expected
