@@ -51,12 +51,12 @@ KNOWN: Mapping[str, tuple[Release, ...]] = {
 }
 
 _STAGE = Step("put the package and the configuration ready, and prove both")
-_BACKUP = Step("back up, open the backup, and take the fingerprint of the data")
-_VERIFY = Step("compare health, version and fingerprint")
+_BACKUP = Step("back up, check the backup, and save the baseline for the verification")
+_VERIFY = Step("verify health, version and data")
 
 _OF_A_CLUSTER = (
     _STAGE,
-    Step("take the fingerprint of the data on each data node"),
+    Step("save the baseline for the verification on each data node"),
     Step("change the program of a meta node, or a data node after them"),
     Step("wait until all members know it, and a data node has what was written meanwhile"),
     Step("after the last data node, compare the data on each of them"),

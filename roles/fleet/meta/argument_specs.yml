@@ -86,7 +86,7 @@ argument_specs:
         type: path
         default: /var/lib/dbfleet
       fleet_verify_level:
-        description: How much of the data is counted before and after. See M(dbfleet.upgrade.influxdb_fingerprint).
+        description: How much of the data is verified. See M(dbfleet.upgrade.influxdb_data_verify).
         type: str
         choices: [metadata, series, points]
         default: points

@@ -122,7 +122,7 @@ argument_specs:
     options: *options
   backup:
     author: dbfleet contributors
-    short_description: Take the backup, prove it, take the fingerprint
+    short_description: Take and check the backup, and save the baseline for the verification
     description:
       - Changes nothing but the state folder.
     options: *options
@@ -142,5 +142,5 @@ argument_specs:
     author: dbfleet contributors
     short_description: Put the old release back and prove that it serves
     description:
-      - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept.
+      - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept, unless O(influxdb_rollback_data=snapshot).
     options: *options
