@@ -46,8 +46,6 @@ options:
     default: 30
 notes:
   - Needs nothing but Python on the host on which it runs, from 2.7 on.
-  - Ansible blanks out the password wherever a result has it. As long as it is C(root), the name of the user that every server begins with,
-    that name is blanked out too.
   - Proxies and C(.netrc) named by the environment are not used.
 """
 

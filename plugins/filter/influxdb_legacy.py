@@ -56,6 +56,7 @@ FUNCTIONS = {
         "summary",
         "swap_due",
         "timed",
+        "valid_proofs",
     ),
     "_node.changes": (
         "downtime",

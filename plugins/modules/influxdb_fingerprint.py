@@ -16,14 +16,13 @@ author:
 description:
   - Records databases, retention policies, continuous queries, subscriptions, users and grants, and counts the values of each field of
     each measurement in each shard group. With O(baseline), counts exactly the same again and says what is missing.
-  - Counts only times before the moment of the first fingerprint, and takes fewer values for a loss, never more. Whoever writes meanwhile
-    gives no false alarm, not even with late points.
+  - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
+  - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
+  - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Shard groups that their retention policy has removed in the meantime are left out of the comparison and counted in RV(expired_buckets).
   - The module does not fail where it finds differences; it returns them, and the play decides.
   - Works with releases from 0.10 to 1.x, so that a fingerprint of one can be compared with that of another. Only reads.
-  - What it does not see are values that changed while their number stayed the same, passwords, and whatever is in C(_internal), which the
-    server writes itself. Nor does it count the shard group around the first time that the server can express, in September 1677,
-    and of 0.10 no time before 1970.
+  - Passwords, the numeric type of equal numbers, and the C(_internal) database are not compared.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.influxdb.host
@@ -35,9 +34,9 @@ attributes:
 options:
   level:
     description:
-      - V(metadata) compares databases, policies, continuous queries, subscriptions, users and grants. They have to be equal.
-      - V(series) compares these and the number of series of each measurement. It reads the index only. Series also vanish when the last of
-        their points expires, or was deleted before a restart, so that this level suits data that is kept for ever.
+      - V(metadata) compares databases, policies, continuous queries, subscriptions, users and grants. Additions are allowed.
+      - V(series) compares these and the number of series of each measurement. A measurement may lose as many series as its expired
+        shard groups held. If the baseline is more than a day older than such an expiry, the shortfall is listed in RV(skipped).
       - V(points) compares metadata and the number of values of each field of each measurement in each shard group. It reads every block of
         the data once. It implies V(series), as a lost series is lost values.
       - 0.12 and 0.13 name no fields of a database whose default policy holds no data. Its shard groups are then not counted, and
@@ -46,19 +45,28 @@ options:
     type: str
     choices: [metadata, series, points]
     default: points
+  values:
+    description:
+      - At the level V(points), also read every value and compare it, with its time and tags, by digest. Memory does not
+        grow with the number of values. Unless O(until) is set, future times are included.
+      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
+        affected data is compared by count only and listed in RV(skipped), or in RV(notes) if it was less than ten minutes old.
+      - RV(notes) also takes such data if it was to expire within a day, and recent results that a C(RESAMPLE) continuous query rewrote.
+      - With O(baseline), values are compared if it was taken with this option.
+    type: bool
+    default: false
   row_budget:
     description:
-      - How many counts (V(points)) or series (V(series)) are recorded at most. It bounds memory, and the size of the result, at about
-        100 bytes each.
-      - Shard groups (V(points)) are counted newest and oldest alternately, databases (V(series)) one after the other. Those for which
-        the budget does not last are not counted, and RV(fingerprint) tells in C(totals.covered) and C(totals.buckets) how many of how
-        many were.
+      - The most counts (V(points)) or series (V(series)) to record; V(0) is unlimited.
+        There is one count for each field of a measurement in a shard group.
+      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(skipped).
       - With O(baseline), what it holds is counted again.
     type: int
-    default: 50000
+    default: 0
   until:
     description:
-      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs.
+      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs,
+        or for no limit with O(values).
       - With O(baseline), its time is used.
     type: str
     default: ""
@@ -86,7 +94,8 @@ options:
     type: int
     default: 20
 notes:
-  - Counting holds up the server as any large query does. Its own limits (C(query-timeout), C(max-select-point)) apply to it.
+  - Counting holds up the server as any large query does.
+  - A query that exceeds C(max-select-series), C(max-select-point) or C(query-timeout) is split by series, then by time.
 """
 
 EXAMPLES = r"""
@@ -144,6 +153,20 @@ fingerprint:
       description: Series with a checksum of their first values; only with O(samples).
       type: list
       elements: dict
+    skipped:
+      description: What this fingerprint does not cover, and why.
+      type: list
+      elements: str
+    digests:
+      description: The value digests in an internal format; only with O(values).
+      type: str
+    all_times:
+      description: Whether times from C(until) on are covered too; only at the level V(points).
+      type: bool
+    expiring:
+      description: The shard groups that will expire; only at the level V(series).
+      type: list
+      elements: dict
     totals:
       description:
         - Numbers of databases, policies, users, continuous_queries and subscriptions. What the level does not count is not in it.
@@ -167,7 +190,7 @@ difference_count:
   returned: success
   type: int
 additions:
-  description: Databases, policies, users and the like that there were not before. People go on working; these are no differences.
+  description: Databases, policies, users, privileges and the like that are new. They are not differences.
   returned: success
   type: list
   elements: str
@@ -178,6 +201,24 @@ equal:
   type: bool
 expired_buckets:
   description: Number of shard groups of O(baseline) that have expired since and were not compared.
+  returned: success
+  type: int
+skipped:
+  description: What was not compared, or cannot be compared later, and why. Entries beyond 100 are summarized.
+  returned: success
+  type: list
+  elements: str
+notes:
+  description: Facts that are not losses, such as expired data and recent values that were compared by count only.
+  returned: success
+  type: list
+  elements: str
+verified_values:
+  description: Number of values of O(baseline) that were compared by digest and are unchanged.
+  returned: success
+  type: int
+expired_values:
+  description: Number of values of O(baseline) that were not compared because they have expired.
   returned: success
   type: int
 seconds:
@@ -205,7 +246,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 OPTIONS = {
     "level": {"type": "str", "choices": list(LEVELS), "default": "points"},
-    "row_budget": {"type": "int", "default": 50000},
+    "row_budget": {"type": "int", "default": 0},
+    "values": {"type": "bool", "default": False},
     "until": {"type": "str", "default": ""},
     "baseline": {"type": "dict"},
     "databases": {"type": "list", "elements": "str"},

@@ -18,12 +18,13 @@ description:
     buckets of time. With O(baseline), counts exactly the same again and says what is missing.
   - Meant to be taken from 0.7 before the upgrade, and compared on 0.8 after the migration, which keeps points, their times and their
     sequence numbers.
-  - Counts only times before the moment of the first fingerprint, and takes fewer values for a loss, never more. Whoever writes meanwhile
-    gives no false alarm, not even with late points.
+  - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
+  - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
+  - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Values that are null are not counted, as the server cannot count rows. A lost row is a lost value of each column that it had.
   - What 0.8 has not migrated, it does not know. That is a loss here, and no failure. Whatever else the server does not answer is a failure.
   - The module does not fail where it finds differences; it returns them, and the play decides.
-  - What it does not see are values that changed while their number stayed the same, passwords, and the rights of users.
+  - Passwords, the numeric type of equal numbers, and the permissions of users are not compared.
   - See M(dbfleet.upgrade.influxdb_fingerprint) for releases from 0.10 on.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
@@ -50,18 +51,27 @@ options:
       - With O(baseline), its buckets are used.
     type: str
     default: 7d
+  values:
+    description:
+      - At the level V(points), also read every value and compare it, with its time and sequence number, by digest. Memory does not
+        grow with the number of values. Unless O(until) is set, future times are included.
+      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
+        affected data is compared by count only and listed in RV(skipped), or in RV(notes) if it was less than ten minutes old.
+      - With O(baseline), values are compared if it was taken with this option.
+    type: bool
+    default: false
   row_budget:
     description:
-      - How many counts are recorded at most, one for each column of a series in a bucket. It bounds memory, and the size of the result, at
-        about 100 bytes each.
-      - Buckets are counted newest and oldest alternately. Those for which the budget does not last are not counted, and RV(fingerprint)
-        tells in C(totals.covered) and C(totals.buckets) how many of how many were.
+      - The most counts to record; V(0) is unlimited.
+        There is one count for each column of a series in a bucket.
+      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(skipped).
       - With O(baseline), what it holds is counted again.
     type: int
-    default: 50000
+    default: 0
   until:
     description:
-      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs.
+      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs,
+        or for no limit with O(values).
       - With O(baseline), its time is used.
     type: str
     default: ""
@@ -119,7 +129,7 @@ RETURN = r"""
 fingerprint:
   description:
     - What was found, to be kept as JSON and given back as O(baseline).
-    - The comparison needs C(content) alone. All else is for people, and Ansible blanks out the password in it.
+    - The comparison needs C(content) alone. All else is for people.
   returned: success
   type: dict
   contains:
@@ -154,6 +164,10 @@ fingerprint:
         - Empty with the level V(metadata).
       type: dict
       sample: {metrics: {cpu: 26000}}
+    skipped:
+      description: What this fingerprint does not cover, and why.
+      type: list
+      elements: str
     totals:
       description:
         - Numbers of databases, cluster_admins, users and continuous_queries.
@@ -165,12 +179,11 @@ fingerprint:
       type: str
     content:
       description:
-        - All that is compared, as compressed JSON, in one of two alphabets that have no letter in common. Ansible would find a password in
-          one of them at most, and the other one is used then. So user C(root) with password C(root) does no harm.
+        - All that is compared, as compressed JSON in hexadecimal.
       type: str
 differences:
   description:
-    - What is missing, a sentence each, the first O(max_differences). Ansible blanks out the password in them.
+    - What is missing, a sentence each, the first O(max_differences).
     - One for a whole series that is gone, else one for each column and bucket that has fewer values.
   returned: success
   type: list
@@ -194,6 +207,24 @@ equal:
   description: Whether there is no difference; null without O(baseline).
   returned: success
   type: bool
+skipped:
+  description: What was not compared, or cannot be compared later, and why. Entries beyond 100 are summarized.
+  returned: success
+  type: list
+  elements: str
+notes:
+  description: Facts that are not losses, such as expired data and recent values that were compared by count only.
+  returned: success
+  type: list
+  elements: str
+verified_values:
+  description: Number of values of O(baseline) that were compared by digest and are unchanged.
+  returned: success
+  type: int
+expired_values:
+  description: Number of values of O(baseline) that were not compared because they have expired.
+  returned: success
+  type: int
 seconds:
   description: How long it took.
   returned: success
@@ -202,8 +233,6 @@ reason:
   description:
     - Why the server could not be asked (V(credentials), V(tls), V(unreachable), V(release), V(name) or V(server)), or V(duration) for a
       wrong O(bucket).
-    - V(credentials) also where the password is a part of the words True or False, or of RV(difference_count), so that Ansible would blank
-      out the verdict. RV(differences) is returned then, too.
   returned: failure
   type: str
 """
@@ -221,7 +250,8 @@ OPTIONS = dict(
     ARGUMENTS,
     level={"type": "str", "choices": list(LEVELS), "default": "points"},
     bucket={"type": "str", "default": "7d"},
-    row_budget={"type": "int", "default": 50000},
+    row_budget={"type": "int", "default": 0},
+    values={"type": "bool", "default": False},
     until={"type": "str", "default": ""},
     since={"type": "str", "default": ""},
     baseline={"type": "dict"},

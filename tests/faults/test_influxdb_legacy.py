@@ -265,7 +265,7 @@ def test_old_shards_are_removed_on_proof_only(small: Callable[..., Legacy]) -> N
     one.sh("influx1", f"mv {BACKUP}/proved.json {BACKUP}/unproved.json")
     unproved = one.run(influxdb_legacy_cleanup=True)
     assert unproved.statuses() == {"influx1": "refused"}, unproved.text
-    assert "no proof of their migration" in unproved.nodes["influx1"]["outcome"]["reason"]
+    assert "no record of a complete verification" in unproved.nodes["influx1"]["outcome"]["reason"]
     assert one.marked() > 0
 
     one.sh("influx1", f"mv {BACKUP}/unproved.json {BACKUP}/proved.json")

@@ -42,8 +42,15 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ARGUMENTS = connection.arguments(8086)
 
+LIMIT_ERROR = re.compile(r"max.select.(series|point)|query.timeout|query interrupted")
+"""How the versions report that a query exceeded a limit of the [coordinator] section."""
+
 PIECE = 65536
 """Bytes of an answer that are read at once."""
+
+
+class LimitError(FleetError):
+    """A query exceeded one of the server's limits; a smaller one may succeed."""
 
 
 def connect(params):
@@ -173,15 +180,26 @@ class Client(object):
 
     def _stream(self, transport, text, database):
         # type: (Any, str, Optional[str]) -> Iterator[Row]
+        for table in self._tables(transport, text, database):
+            for values in table["values"]:
+                yield Row(zip(table["columns"], values), _name=table.get("name"), _tags=table.get("tags"))
+
+    def tables(self, text, database):
+        # type: (str, str) -> Iterator[Dict[str, Any]]
+        """Stream the response's chunks (name, tags, columns, values), with times in nanoseconds."""
+        return self._tables(self._transport, text, database, epoch="n")
+
+    def _tables(self, transport, text, database, **options):
+        # type: (Any, str, Optional[str], str) -> Iterator[Dict[str, Any]]
         """Chunked, because an answer in one piece is cut off at max-row-limit (0.12 to 1.2), with no error."""
-        params = {"q": text, "chunked": "true"}
+        params = dict(options, q=text, chunked="true")
         if database is not None:
             params["db"] = database
         with _explained(self.url):
             response = transport.request("query", params=params, stream=True)
             for document in itertools.chain.from_iterable(documents(response.iter_content(PIECE))):
-                for series, values in _series(document, text):
-                    yield Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
+                for series in _series(document, text):
+                    yield dict(series, columns=list(series["columns"]))
 
 
 def documents(pieces):
@@ -220,22 +238,28 @@ def _whole(text):
 
 
 def _series(document, text):
-    # type: (Dict[str, Any], str) -> Iterator[Tuple[Dict[str, Any], List[Any]]]
-    """The rows of one piece of an answer, each with its series."""
+    # type: (Dict[str, Any], str) -> Iterator[Dict[str, Any]]
+    """Yield the non-empty series of one chunk."""
     results = document.get("results", [])
     errors = [part["error"] for part in [document] + results if part.get("error")]
     if errors:
         raise _refused(to_native(errors[0]), text)
     for result in results:
         for series in result.get("series", []):
-            for values in series.get("values", []):
-                yield series, values
+            if series.get("values"):
+                yield series
 
 
 def _refused(error, text):
     # type: (str, str) -> FleetError
     if re.search(r"authoriz|authenticat|requires admin", error):
         return _no_admin(error)
+    if LIMIT_ERROR.search(error):
+        return LimitError(
+            "The server answers {0!r} to {1}".format(error, to_native(text)[:200]),
+            remedy="raise max-select-series, max-select-point or query-timeout in the server's configuration",
+            reason="server",
+        )
     return FleetError(
         "The server answers {0!r} to {1}".format(error, to_native(text)[:200]),
         "an answer",

@@ -16,6 +16,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 BILLION = 10**9
+DAY = 86400 * BILLION
 EPOCH = datetime.datetime(1970, 1, 1)
 TIME = re.compile(r"^(\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:[Zz]|([+-])(\d\d):(\d\d))$")
 

@@ -24,6 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask, slurped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
 
@@ -320,20 +321,8 @@ def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
 
 
 def compared(before: Facts, result: Facts) -> dict[str, Any]:
-    """Return what the report says about the data: before is the fingerprint taken first, result that of the second call."""
-    totals = before["totals"]
-    values = f"{totals['values']} values in " if before["level"] == "points" else ""
-    held = f"{values}{totals['databases']} databases"
-    count = result["difference_count"]
-    new = result["additions"]
-    since = f" (new since then: {', '.join(new[:3])}{' and more' if len(new) > 3 else ''})" if new else ""
-    return {
-        "level": before["level"],
-        "before": totals,
-        "after": result["fingerprint"]["totals"],
-        "differences": result["differences"],
-        "sentence": f"{count} differences" if count else f"all {held} are there{since}",
-    }
+    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
+    return query_record(before, result)
 
 
 def config_summary(merged: Facts) -> dict[str, Any]:

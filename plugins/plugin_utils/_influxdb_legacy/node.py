@@ -12,8 +12,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import go_duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
     of_settings,
     quiet,
@@ -34,6 +36,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
     of_way_back,
     some,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
@@ -42,9 +45,6 @@ Facts = Mapping[str, Any]
 SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
 MIGRATES = "influxdb_legacy"
 """The path on which data is migrated; the other one only changes the release."""
-
-BLANKED = ("********", "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER")
-"""What Ansible puts in the place of a password, wherever a result has it: of a part of a text; of a whole one, or of a number."""
 
 NEW_DATA = 1.2
 """The migrated shards take about the room of the old ones; so much more is asked for."""
@@ -157,7 +157,7 @@ def _shard_bytes(node: Facts) -> int:
     if not node["server"]:
         return 0
     kind = "new_shards" if _is_08(node["version"]) else "old_shards"
-    return sum(shard["bytes"] for shard in node["server"]["storage"][kind] if not _is_blanked(shard["bytes"]))
+    return sum(shard["bytes"] for shard in node["server"]["storage"][kind])
 
 
 def kept(node: Facts) -> dict[str, Any]:
@@ -201,8 +201,6 @@ def preflight(node: Facts, target: str, wish: Facts) -> list[Finding]:
         found.append(_silent(node))
     if resume or found or same(node["version"], target):
         return found
-    if blanks := list(_of_blanks(node["server"])):
-        return blanks
     found += [*_of_cluster(node, int(wish["forks"])), *of_way_back(wish["way_back"])]
     of_file = of_settings(node["settings"])
     if _is_08(node["version"]):  # of the file, only the layout counts: by it the shards are found
@@ -301,35 +299,6 @@ def _of_cluster(node: Facts, forks: int) -> Iterator[Finding]:
             f"The cluster has {len(hosts)} nodes, which have to be started at once, and Ansible works on {forks} (forks)",
             f"run with --forks {len(hosts)} or more",
         )
-
-
-def _of_blanks(server: Facts) -> Iterator[Finding]:
-    """Of a name nobody could tell what it was, and a number is a text then."""
-    names = [name for name in server["metadata"]["databases"] if _is_blanked(name)]
-    if names:
-        yield _blanked("password-in-names", f"the name of {numbered(len(names), 'database')}")
-    if any(_is_blanked(number) for number in _numbers(server)):
-        yield _blanked("password-in-numbers", "a number that the node told")
-
-
-def _blanked(id_: str, where: str) -> Finding:
-    return finding(
-        id_,
-        "error",
-        f"The administrator's password is a part of {where}, and Ansible blanks it out there",
-        "give the administrator another password, which is longer and has letters and digits",
-    )
-
-
-def _is_blanked(value: Any) -> bool:
-    return isinstance(value, str) and any(blank in value for blank in BLANKED)
-
-
-def _numbers(server: Facts) -> Iterator[Any]:
-    """Yield every number that is reckoned with."""
-    yield server["metadata"]["servers"]
-    yield from (shard["start"] for shard in server["shards"])
-    yield from (shard["bytes"] for kind in ("old_shards", "new_shards") for shard in server["storage"][kind])
 
 
 def _of_storage(node: Facts) -> Iterator[Finding]:
@@ -438,6 +407,11 @@ def _of_migration(node: Facts, proofs: Sequence[str]) -> Iterator[Finding]:
         )
 
 
+def valid_proofs(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
+    """Return the paths of the slurped proved.json files to which the verdict rule has no objection."""
+    return [file["source"] for file in files if not objection(read_note(file), accept)]
+
+
 def is_proved(proofs: Sequence[str]) -> bool:
     """Say whether one of the paths of proofs is that of a migration, and not of an attempt whose copies were put aside."""
     ids = [posixpath.basename(posixpath.dirname(path)) for path in proofs]
@@ -509,8 +483,10 @@ def _writes_since(source: str, since: Facts) -> Iterator[Finding]:
     if "fingerprint" not in since:
         found = "Nobody can tell which points were written since the upgrade, for the server was not counted"
     elif since["fingerprint"]["totals"]["rows"]:
-        rows = _told(since["fingerprint"]["totals"]["rows"])
-        found = f"The copies of {source} have no points with times since the upgrade, and the server has {rows}"
+        rows = since["fingerprint"]["totals"]["rows"]
+        found = f"The copies of {source} have no points with times since the upgrade, and the server has {rows:,}"
+    elif since.get("skipped"):
+        found = f"Not all points written since the upgrade were counted: {some(since['skipped'])}"
     else:
         return
     yield finding(
@@ -522,29 +498,14 @@ def _writes_since(source: str, since: Facts) -> Iterator[Finding]:
     )
 
 
-def _told(number: Any) -> str:
-    """Return a number for people, who see where Ansible blanked it out."""
-    return BLANKED[0] if _is_blanked(number) else f"{number:,}"
-
-
 def timed(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
     """Return a swap whose downtime ends when the clients are let in. stopped is the time before the stop, 0 where it is not known."""
     return {**swap, "downtime": round(now - stopped, 2) if stopped else None}
 
 
 def compared(before: Facts, result: Facts) -> dict[str, Any]:
-    """Return what the report says about the data: before is the fingerprint taken first, result that of the second call."""
-    totals = before["totals"]
-    points = ""
-    if before["level"] == "points":
-        points = f"{_told(totals['rows'])} points of {_told(totals['series'])} series in "
-    count, new = result["difference_count"], result["additions"]
-    since = f" (new since then: {some(new)})" if new else ""
-    held = f"{points}{numbered(totals['databases'], 'database')}"
-    return {
-        "level": before["level"],
-        "before": totals,
-        "after": result["fingerprint"]["totals"],
-        "differences": result["differences"],
-        "sentence": numbered(count, "difference") if count else f"all {held} are there{since}",
-    }
+    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
+    if "content" in before:  # A stored baseline may have a password masked in everything but its content.
+        content = unpack(dict(before))
+        before = {"level": content["level"], "totals": totals(content)}
+    return query_record(before, result)

@@ -17,6 +17,6 @@ influxdb_backup: metadata
 influxdb_metastore_attempts: 3
 influxdb_convert_shards: false
 influxdb_tsm_program: ""
-influxdb_fingerprint_row_budget: 50000
+influxdb_fingerprint_row_budget: 0
 influxdb_verify_method: auto
 influxdb_rollback_data: keep

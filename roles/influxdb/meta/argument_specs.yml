@@ -105,9 +105,9 @@ argument_specs:
         choices: [keep, snapshot]
         default: keep
       influxdb_fingerprint_row_budget:
-        description: Upper limit for the number of counts that are recorded of a node. See M(dbfleet.upgrade.influxdb_fingerprint).
+        description: The most counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
         type: int
-        default: 50000
+        default: 0
   preflight:
     author: dbfleet contributors
     short_description: Run every check on what was detected

@@ -11,6 +11,7 @@
     password: "{{ influxdb_admin_password or omit }}"
     timeout: "{{ influxdb_timeout }}"
     level: "{{ influxdb_query_level | default(fleet_verify_level) }}"
+    values: true
     row_budget: "{{ influxdb_fingerprint_row_budget }}"
     baseline: "{{ influxdb_baseline or omit }}"
   register: __influxdb_print

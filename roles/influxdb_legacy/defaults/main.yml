@@ -16,5 +16,5 @@ influxdb_legacy_quiet_port: 18086
 influxdb_legacy_shard_spaces: {}
 influxdb_legacy_pause: 100ms
 influxdb_legacy_migration_timeout: 86400
-influxdb_legacy_fingerprint_row_budget: 50000
+influxdb_legacy_fingerprint_row_budget: 0
 influxdb_legacy_cleanup: false

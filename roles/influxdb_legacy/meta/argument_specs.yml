@@ -80,9 +80,9 @@ argument_specs:
         type: int
         default: 86400
       influxdb_legacy_fingerprint_row_budget:
-        description: Counts that are recorded of a cluster at most.
+        description: The most counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
         type: int
-        default: 50000
+        default: 0
       influxdb_legacy_cleanup:
         description: Remove the shards of 0.7 once their migration is proved.
         type: bool

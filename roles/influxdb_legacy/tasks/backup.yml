@@ -32,6 +32,16 @@
         msg: "{{ influxdb_legacy_first }} could not take the fingerprint of the cluster's data"
       when: hostvars[influxdb_legacy_first].influxdb_legacy_print | length == 0
 
+    - name: Require a complete or accepted fingerprint before any change
+      ansible.builtin.fail:
+        msg: "{{ __influxdb_legacy_gaps | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+      when:
+        - __influxdb_legacy_gaps.skipped | length > 0
+        - __influxdb_legacy_gaps | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
+      vars:
+        __influxdb_legacy_gaps:
+          skipped: "{{ hostvars[influxdb_legacy_first].influxdb_legacy_print.skipped }}"
+
     # Every node has it, so that any of them can be compared later.
     - name: Keep the fingerprint
       dbfleet.upgrade.node_note:

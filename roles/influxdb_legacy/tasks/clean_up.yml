@@ -1,20 +1,18 @@
 ---
-- name: See which change was proved here
-  ansible.builtin.find:
-    paths: "{{ fleet_state_dir }}/backup"
-    patterns: proved.json
-    recurse: true
-    depth: 2
-  register: __influxdb_legacy_proofs
+- name: Read the verification records
+  ansible.builtin.include_tasks: records.yml
+  when: influxdb_legacy_cleanup | bool
 
 - name: Fail where the migration is not proved
   ansible.builtin.fail:
     msg: >-
-      The old shards were not removed: no proof of their migration is in {{ fleet_state_dir }}/backup. What to do: compare the data with that
-      of 0.7, and remove them with the module influxdb_migrated_shards.
+      The old shards were not removed: {{ fleet_state_dir }}/backup has no record of a complete verification of their migration.
+      What to do: if the verification was partial, add verification-partial to fleet_accept. Otherwise compare the data with that
+      of 0.7, and remove the shards with the module influxdb_migrated_shards.
   when:
     - influxdb_legacy_cleanup | bool
-    - not (__influxdb_legacy_proofs.files | map(attribute='path') | dbfleet.upgrade.influxdb_legacy('is_proved'))
+    - not (__influxdb_legacy_records.results | dbfleet.upgrade.influxdb_legacy('valid_proofs', fleet_accept)
+      | dbfleet.upgrade.influxdb_legacy('is_proved'))
 
 - name: Remove the old shards, or see what that would free
   dbfleet.upgrade.influxdb_migrated_shards:

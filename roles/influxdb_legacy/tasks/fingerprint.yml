@@ -3,6 +3,7 @@
 - name: Take the fingerprint
   dbfleet.upgrade.influxdb_legacy_fingerprint:
     level: "{{ 'metadata' if fleet_verify_level == 'metadata' else 'points' }}"
+    values: true
     row_budget: "{{ influxdb_legacy_fingerprint_row_budget }}"
     baseline: "{{ influxdb_legacy_baseline or omit }}"
   register: __influxdb_legacy_print

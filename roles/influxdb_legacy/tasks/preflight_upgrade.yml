@@ -9,13 +9,8 @@
   check_mode: false
   when: influxdb_legacy_node.settings is not none
 
-- name: See which changes were proved here
-  ansible.builtin.find:
-    paths: "{{ fleet_state_dir }}/backup"
-    patterns: proved.json
-    recurse: true
-    depth: 2
-  register: __influxdb_legacy_proofs
+- name: Read the verification records
+  ansible.builtin.include_tasks: records.yml
 
 - name: Ask whether the way back can be had
   dbfleet.upgrade.node_package:
@@ -43,7 +38,7 @@
       forks: "{{ ansible_forks | int }}"
       room: "{{ __influxdb_legacy_room }}"
       now: "{{ now().timestamp() | int }}"
-      proofs: "{{ __influxdb_legacy_proofs.files | map(attribute='path') }}"
+      proofs: "{{ __influxdb_legacy_records.results | dbfleet.upgrade.influxdb_legacy('valid_proofs', fleet_accept) }}"
       way_back: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_legacy_back }}"
 
 - name: See whether the new release can be installed

@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import plain_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import fingerprint_values
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Answer, Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
@@ -89,10 +90,10 @@ class Running(object):
         for number in self.node.configuration.shards:
             self.node.datastore[number].close()
 
-    def fingerprint(self, **changes):
+    def fingerprint(self, clock=time.time, **changes):
         options = influxdb_legacy_fingerprint.OPTIONS
         params = {name: options[name].get("default") for name in options}
-        return fingerprint(dict(params, username="root", **dict({"password": "root"}, **changes)), self.client, time.time)
+        return fingerprint(dict(params, username="root", **dict({"password": "root"}, **changes)), self.client, clock)
 
     def compare(self, before, **changes):
         return self.fingerprint(baseline=json.loads(json.dumps(before)), **changes)
@@ -214,18 +215,9 @@ def test_spaces_with_shards_of_two_lengths_are_counted_apart(start, short, compl
     assert server.fingerprint()["fingerprint"]["rows"]["root"] == before["rows"]["root"]
 
 
-@pytest.mark.parametrize("password", ["root", "1"])
-def test_what_ansible_masks_is_equal_too(start, password):
-    server = start("0.7.3")
-    server.node.raft.propose("save_cluster_admin", user=dict(server.node.configuration.cluster_admins["root"], name=u"1"))
-    taken = server.fingerprint(password=password)["fingerprint"]
-    masked = remove_values(taken, [password])
-    assert masked["metadata"] != taken["metadata"]
-    server = start("0.8.3")
-    server.migrate()
-    assert server.compare(masked)["equal"] is True
-    server.node.raft.propose("drop_cluster_admin", name=u"root 1")
-    assert server.compare(masked)["differences"] == ['Cluster administrator "root 1" is gone']
+def test_a_stored_baseline_may_be_masked_and_in_the_second_alphabet(start, old):
+    content = "".join("ghijklmnopqrstuv"[int(digit, 16)] for digit in old[1]["content"])
+    assert start("0.7.3").compare(dict(remove_values(old[1], ["1"]), content=content))["equal"] is True
 
 
 def test_writes_and_late_points_are_no_loss(old, migrated):
@@ -344,3 +336,41 @@ def test_the_defaults_are_those_of_the_documentation():
     options = influxdb_legacy_fingerprint.OPTIONS
     assert options["level"] == {"type": "str", "choices": ["metadata", "points"], "default": "points"}
     assert options["bucket"]["default"] == "7d" and options["password"]["no_log"] is True
+
+
+def test_every_value_is_verified_after_migration_whatever_the_page_size(start, monkeypatch):
+    before = start("0.7.3").fingerprint(values=True)["fingerprint"]
+    server = start("0.8.3")
+    server.migrate()
+    server.write(u"test", u"cpu", [(START + 5, {u"value": 7})])
+    monkeypatch.setattr(fingerprint_values, "PAGE", 4)
+    result = server.compare(before)
+    assert (result["differences"], result["skipped"], result["verified_values"]) == ([], [], before["totals"]["values"])
+
+
+@pytest.mark.parametrize("moment", [START, 4 * 10**15])
+def test_a_changed_value_is_a_difference(start, moment):
+    server = start("0.7.3")
+    server.node.coordinator.write(u"test", u"fix", [(moment, 7, {u"v": 2})])
+    before = server.fingerprint(values=True)["fingerprint"]
+    server.node.coordinator.write(u"test", u"fix", [(moment, 7, {u"v": 1})])
+    [difference] = server.compare(before)["differences"]
+    assert 'series "fix", column "v"' in difference and "changed" in difference
+
+
+def test_a_budget_that_is_reached_is_listed(start):
+    server = start("0.7.3")
+    [skipped] = server.compare(server.fingerprint(row_budget=3)["fingerprint"])["skipped"]
+    assert "row_budget" in skipped
+
+
+@pytest.mark.parametrize(("days", "expected"), [(30, (1, 0, 0)), (31, (0, 1, 0)), (33, (0, 0, 2))])
+def test_data_may_vanish_once_its_shard_space_expires_it(start, days, expected):
+    server, day = start("0.8.3"), WEEK // 7
+    space = {"name": "s", "regex": "/.*/", "retentionPolicy": "30d", "shardDuration": "1d", "replicationFactor": 1, "split": 1}
+    server.client.create_space("empty", space)
+    server.write(u"empty", u"a", [(START, {u"v": 1}), (START + 2 * day, {u"v": 1})])
+    before = server.fingerprint(values=True)["fingerprint"]
+    server.client.query("empty", "drop series a")
+    result = server.compare(before, clock=lambda: (START + days * day) // SECOND)
+    assert (result["difference_count"], len(result["skipped"]), result["expired_values"]) == expected

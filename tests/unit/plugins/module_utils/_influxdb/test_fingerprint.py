@@ -13,6 +13,8 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import fingerprint as fp
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import fingerprint_counts, fingerprint_series
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.comparison import Comparison, alternating
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import (
     Response,
     Transport,
@@ -111,7 +113,7 @@ def test_the_servers_own_database_is_left_out(before):
     ],
 )
 def test_groups_that_are_counted(start, counted):
-    shards = [dict(GROUP, start=start, id=1), dict(GROUP, start=start, id=2)]
+    shards = [dict(GROUP, start=start, end="2020-08-03T00:00:00Z", id=number) for number in (1, 2)]
     groups = fp.shard_groups(shards, fp.parse_time(UNTIL))
     assert [group["start"] for group in groups] == [start] * counted
 
@@ -212,7 +214,10 @@ def test_releases_before_0_13_misread_names_when_they_start(before, after, blank
         bucket = dict(GROUP, counts={name: {"n": counts[name]} for name in counts})
         return {"metadata": nothing, "series": {}, "buckets": [bucket]}
 
-    assert len(fp.differences(taken(before), taken(after), NOW, blanks_hidden)) == lost
+    comparison = Comparison()
+    fingerprint_counts.compare_counts(comparison, taken(before), taken(after), NOW, blanks_hidden)
+    assert len(comparison.differences) == lost
+    assert bool(comparison.skipped) == (blanks_hidden and u"disk io" in before)
 
 
 def test_a_shard_that_answers_nothing_is_a_loss_and_the_list_is_cut(before):
@@ -293,6 +298,7 @@ def test_what_has_expired_is_not_compared(before):
     ("budget", "expected"),
     [
         (1000, 6),
+        (0, 6),
         # the groups have, in this order, 4, 1, 5, 10, 3 and 1 counts
         (3, 0),
         (4, 1),
@@ -303,6 +309,7 @@ def test_what_has_expired_is_not_compared(before):
 def test_the_budget_covers_both_ends_first(budget, expected):
     taken = fingerprint(recorded(RECORDING), row_budget=budget)["fingerprint"]
     assert (taken["totals"]["covered"], taken["totals"]["buckets"]) == (expected, 6)
+    assert bool(taken["skipped"]) == (expected < 6)
     full = fingerprint(recorded(RECORDING))["fingerprint"]["buckets"]
     assert taken["buckets"] == full[:expected]
 
@@ -312,7 +319,7 @@ def test_the_budget_covers_both_ends_first(budget, expected):
     [([], []), ([1], [1]), ([1, 2], [2, 1]), ([1, 2, 3], [3, 1, 2]), ([1, 2, 3, 4, 5], [5, 1, 4, 2, 3])],
 )
 def test_the_order_of_counting(items, expected):
-    assert fp.alternating(items) == expected
+    assert alternating(items) == expected
 
 
 def test_a_baseline_with_less_covered_asks_for_no_more(before):
@@ -364,7 +371,7 @@ def test_the_largest_number_that_any_policy_shows_is_taken():
         }
     )
     database = {"name": "m", "retention_policies": [{"name": "a"}, {"name": "b"}]}
-    assert fp.count_series(client_of(transport), database, None) == {"cpu": 2, "mem": 1, "disk": 1}
+    assert fp.count_series(client_of(transport), database) == {"cpu": 2, "mem": 1, "disk": 1}
 
 
 def test_lost_series_are_named():
@@ -392,14 +399,14 @@ def test_the_budget_of_series():
     ],
 )
 def test_the_measurement_of_a_series(key, expected):
-    assert fp.measurement_of(key) == expected
+    assert fingerprint_series.measurement_of(key) == expected
 
 
 def test_0_10_has_its_own_column_for_series():
     lines = [answer(["_key", "host"], [["cpu,host=a", "a"], ["cpu,host=b", "b"]], "cpu")]
     transport = Transport({u'm|SHOW SERIES FROM "m"."default"./.*/': lines})
     database = {"name": "m", "retention_policies": [{"name": "default"}]}
-    assert fp.count_series(client_of(transport), database, None) == {"cpu": 2}
+    assert fp.count_series(client_of(transport), database) == {"cpu": 2}
 
 
 OLD_QUERY = (
@@ -424,7 +431,7 @@ def test_before_1_0_fields_are_counted_by_name(version):
     )
     client = client_of(transport)
     ends = fp.parse_time(UNTIL)
-    assert fp.count_bucket(client, fp.Contents(client), GROUP, ends, None) == {"cpu": {"value": 7}}
+    assert fingerprint_counts.count_bucket(client, fp.Contents(client), GROUP, ends) == {"cpu": {"value": 7}}
 
 
 def _first_rows(host, *times):
@@ -447,7 +454,7 @@ def test_a_series_that_is_in_the_index_several_times_is_counted_once(times):
         "0.12.2",
     )
     client = client_of(transport)
-    assert fp.count_bucket(client, fp.Contents(client), GROUP, fp.parse_time(UNTIL), None) == {"cpu": {"value": 15}}
+    assert fingerprint_counts.count_bucket(client, fp.Contents(client), GROUP, fp.parse_time(UNTIL)) == {"cpu": {"value": 15}}
 
 
 def test_databases_whose_fields_0_12_hides_are_not_covered():
@@ -465,17 +472,24 @@ def test_databases_whose_fields_0_12_hides_are_not_covered():
         },
         "0.12.2",
     )
+    assert fingerprint(transport)["skipped"] == ['Database "m": this version lists none of its fields']
     totals = fingerprint(transport)["fingerprint"]["totals"]
     assert (totals["covered"], totals["buckets"]) == (0, 1)
 
 
-def test_statements_stop_at_the_time_of_the_fingerprint_and_share_queries():
-    measurements = {u"m{0}".format(number): None for number in range(100)}
-    queries = list(fp.statements(measurements, GROUP, fp.parse_time("2020-07-15T00:00:00.5Z")))
-    assert len(queries) > 1
-    assert max(len(query) for query in queries) < fp.QUERY_LENGTH + 200
-    parts = u"; ".join(queries).split(u"; ")
-    assert len(parts) == 100
-    assert parts[0] == (
-        u'SELECT count(*) FROM "m"."default"."m0" WHERE time >= \'2020-07-13T00:00:00Z\' AND time < \'2020-07-15T00:00:00.5Z\''
-    )
+def test_a_stored_baseline_without_skipped_shows_its_gap():
+    baseline = fingerprint(recorded(RECORDING), row_budget=5)["fingerprint"]
+    del baseline["skipped"], baseline["all_times"]
+    result = fingerprint(recorded(RECORDING), baseline=baseline)
+    assert (result["equal"], result["skipped"]) == (True, ["4 of 6 shard groups: not in the baseline"])
+
+
+def test_a_large_database_does_not_hide_the_following_ones():
+    result = fingerprint(recorded(RECORDING), level="series", row_budget=2)
+    assert sorted(result["fingerprint"]["series"]) == ["empty", ODD]
+    assert result["skipped"] == ['Database "metrics": its series exceed row_budget']
+
+
+def test_a_negative_budget_is_refused():
+    with pytest.raises(FleetError, match="row_budget is -1"):
+        fingerprint(Transport({}), row_budget=-1)

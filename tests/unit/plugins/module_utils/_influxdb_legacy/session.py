@@ -21,7 +21,8 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import KEYS, fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import KEYS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
     ShardSpace,

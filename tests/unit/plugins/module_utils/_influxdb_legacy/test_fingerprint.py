@@ -8,14 +8,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import binascii
 import json
 import re
+import zlib
 
 import pytest
-from ansible.module_utils.common.parameters import remove_values
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import fingerprint as fp
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import fingerprint_counts as counting
 
 NOW = 1401580800.0  # 2014-06-01T00:00:00Z
 DAY = 86400 * fp.SECOND
@@ -121,7 +123,7 @@ BUCKET = {"database": "test", "start": WEEK, "end": 2 * WEEK}
 )
 def test_a_column_that_some_series_lack_is_counted_in_few_questions(there, having, columns, questions):
     client = Refusing(having, names=list(there))
-    counts = fp.count(client, BUCKET, {name: {columns[name]} - {"w"} for name in columns}, {})
+    counts = counting.count(client, BUCKET, {name: {columns[name]} - {"w"} for name in columns}, {})
     assert counts == {name: {"v": 1} for name in having}
     assert len(client.asked) == questions
 
@@ -129,9 +131,9 @@ def test_a_column_that_some_series_lack_is_counted_in_few_questions(there, havin
 def test_many_names_are_asked_for_in_parts():
     names = [u"server{0}.load.average.{1}".format(number, "x" * 20) for number in range(300)]
     client = Refusing(names, names=names + ["other"])
-    counts = fp.count(client, BUCKET, dict({name: {"v"} for name in names}, other=set()), {})
+    counts = counting.count(client, BUCKET, dict({name: {"v"} for name in names}, other=set()), {})
     assert counts == {name: {"v": 1} for name in names}
-    assert len(client.asked) == 8 and max(len(text) for text in client.asked) < fp.REGEX_LENGTH + 200
+    assert len(client.asked) == 8 and max(len(text) for text in client.asked) < counting.REGEX_LENGTH + 200
 
 
 def test_another_refusal_is_not_passed_over():
@@ -141,7 +143,7 @@ def test_another_refusal_is_not_passed_over():
         raise FleetError("disk is full", reason="server")
 
     client.query = query
-    assert "disk is full" in str(failure(fp.count, client, BUCKET, {"cpu": {"v"}}, {}))
+    assert "disk is full" in str(failure(counting.count, client, BUCKET, {"cpu": {"v"}}, {}))
 
 
 def failure(function, *arguments, **options):
@@ -169,21 +171,21 @@ def failure(function, *arguments, **options):
     ],
 )
 def test_buckets_are_where_shards_are(spans, since, until, expected):
-    found = fp.bucket_list(["test"], [(None, start, end) for start, end in spans], WEEK, since, until)
+    found = counting.bucket_list(["test"], [(None, start, end) for start, end in spans], WEEK, since, until)
     assert [(bucket["start"], bucket["end"]) for bucket in found] == expected
 
 
 def test_a_database_has_no_buckets_for_shards_of_another():
     spans = [("other", 0, WEEK), ("test", 3 * WEEK, 4 * WEEK)]
-    found = fp.bucket_list(["other", "test"], spans, WEEK, None, 9 * WEEK)
+    found = counting.bucket_list(["other", "test"], spans, WEEK, None, 9 * WEEK)
     assert [(bucket["database"], bucket["end"]) for bucket in found] == [("other", WEEK), ("test", 4 * WEEK)]
 
 
 def test_columns_are_asked_for_by_the_parts_of_a_bucket_that_shards_have():
     bucket = {"database": "test", "start": WEEK, "end": 2 * WEEK}
     spans = [(None, WEEK, 8 * DAY), ("test", 8 * DAY, 9 * DAY), ("other", 10 * DAY, 11 * DAY), (None, 0, 90 * DAY)]
-    assert fp.pieces(bucket, spans) == [(WEEK, 8 * DAY), (8 * DAY, 9 * DAY), (9 * DAY, 2 * WEEK)]
-    assert fp.pieces(dict(bucket, start=None), [(None, -DAY, DAY)]) == [(None, DAY), (DAY, 2 * WEEK)]
+    assert counting.pieces(bucket, spans) == [(WEEK, 8 * DAY), (8 * DAY, 9 * DAY), (9 * DAY, 2 * WEEK)]
+    assert counting.pieces(dict(bucket, start=None), [(None, -DAY, DAY)]) == [(None, DAY), (DAY, 2 * WEEK)]
 
 
 def test_a_column_that_only_an_older_shard_shows_is_counted():
@@ -287,40 +289,17 @@ def test_columns_that_cannot_be_asked_for_are_read(column):
 
 @pytest.mark.parametrize("name", ["a.b", 'say "hi"', "a/b", "back\\slash", "\\/", u"\xe9t\xe9 1", "a'b", "[x]^$*(y)|{z}+?", "under_score-"])
 def test_a_regular_expression_for_one_name(name):
-    text = fp.one_of([name])
+    text = counting.one_of([name])
     assert text.startswith("/^(") and text.endswith(")$/")
     assert not re.search(r"(^|[^\\])(\\\\)*/", text[1:-1]), "the expression would end here"
     assert re.search(text[1:-1].replace("\\/", "/"), name) and not re.search(text[1:-1], name + "x")
-    assert not re.search(fp.one_of(["a.b"])[1:-1], "axb")
-
-
-@pytest.mark.parametrize("password", ["root", "1", "a", "78", "content", "9c", "g", "ghi", "0123456789abcdefghij", u"\xe9", "", None])
-def test_no_password_that_ansible_masks_makes_a_difference(password):
-    client = Client(admins=["root", "1"], names=["test", "root"])
-    before = fingerprint(client, password=password)["fingerprint"]
-    masked = remove_values(before, [password] if password else [])
-    assert masked["content"] == before["content"]
-    if password == "root":
-        assert masked["metadata"]["cluster_admins"][0] != "root", "Ansible masks nothing, so that this proves nothing"
-    assert fp.unpack(masked) == fp.unpack(before)
-    assert fingerprint(client, baseline=masked)["equal"] is True
-
-
-def test_a_password_that_is_in_the_one_alphabet_is_not_in_the_other():
-    text = json.dumps({"schema": 1})
-    plain = fp.pack(text, None)
-    assert set(plain) <= set(fp.HEX)
-    for length in range(1, len(plain) + 1):
-        for start in range(len(plain) - length + 1):
-            packed = fp.pack(text, plain[start : start + length])
-            assert plain[start : start + length] not in packed and fp.unpack({"content": packed}) == {"schema": 1}
-    for password in "ghijklmnopqrstuv":
-        assert fp.pack(text, password) == plain
+    assert not re.search(counting.one_of(["a.b"])[1:-1], "axb")
 
 
 def test_what_is_no_fingerprint_is_refused():
     taken = fingerprint(Client())["fingerprint"]
-    for content in (None, "", "x", u"\xe9", taken["content"][:-2], taken["content"] + "0", taken["content"][2:], fp.pack("{}", None)):
+    empty = binascii.hexlify(zlib.compress(b"{}"))
+    for content in (None, "", "x", u"\xe9", taken["content"][:-2], taken["content"] + "0", taken["content"][2:], empty):
         assert "take a new one" in str(failure(fp.unpack, dict(taken, content=content)))
 
 

@@ -472,24 +472,27 @@ def test_a_downtime_that_nobody_measured_is_called_so(seconds: float | None, tol
 
 
 @pytest.mark.parametrize(
-    ("level", "count", "new", "sentence"),
+    ("level", "changes", "sentence"),
     [
-        ("points", 0, [], "all 9 values in 2 databases are there"),
-        ("metadata", 0, [], "all 2 databases are there"),
-        ("metadata", 0, ["User a"], "all 2 databases are there (new since then: User a)"),
-        ("metadata", 0, ["a", "b", "c", "d"], "all 2 databases are there (new since then: a, b, c and more)"),
-        ("points", 3, ["User a"], "3 differences"),
+        ("points", {"verified_values": 9}, "all 9 values in 1 database are there and unchanged"),
+        ("points", {"verified_values": 7}, "all 9 values in 1 database are there, 2 of them compared by count only"),
+        ("points", {"expired_values": 4}, "all 5 values in 1 database are there, compared by count only"),
+        ("points", {"skipped": ["x"]}, "only part of the data in 1 database was compared, and shows no difference"),
+        ("points", {"difference_count": 1}, "1 difference"),
+        ("series", {}, "none of 3 series in 1 database is missing; no values were compared"),
+        (
+            "metadata",
+            {"additions": ["a"]},
+            "the metadata of 1 database is intact; no values were compared (new since then: a)",
+        ),
     ],
 )
-def test_the_comparison_is_told_in_a_sentence(level: str, count: int, new: list[str], sentence: str) -> None:
-    before = {"level": level, "totals": {"values": 9, "databases": 2}}
-    result = {
-        "fingerprint": {"totals": {"values": 9}},
-        "difference_count": count,
-        "differences": ["x"] * count,
-        "additions": new,
-    }
-    assert influxdb_node.compared(before, result)["sentence"] == sentence
+def test_the_comparison_says_how_much_was_compared(level: str, changes: dict[str, Any], sentence: str) -> None:
+    before = {"level": level, "totals": {"values": 9, "series": 3, "databases": 1}}
+    result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": [], **changes}
+    record = influxdb_node.compared(before, result)
+    assert (record["sentence"], record["method"], record["skipped"]) == (sentence, "query", changes.get("skipped", []))
+    assert len(record["differences"]) == result["difference_count"]
 
 
 def test_the_change_of_the_configuration_is_a_unified_diff() -> None:

@@ -177,7 +177,7 @@ def test_a_difference_on_one_data_node_is_one_of_the_cluster() -> None:
     same = {**after, "difference_count": 0, "differences": []}
     lacks = {**after, "difference_count": 1, "differences": ["7 before, 6 after"], "item": {"host": "data2"}}
     found = moving.compared_with(before, [same, lacks])
-    assert (found["sentence"], found["differences"]) == ("1 differences", ["data2: 7 before, 6 after"])
+    assert (found["sentence"], found["differences"]) == ("1 difference", ["data2: 7 before, 6 after"])
     assert moving.compared_with(before, [same, same])["differences"] == []
     partial = {**same, "fingerprint": {**before, "totals": {**before["totals"], "buckets": 4, "covered": 3}}}
     assert moving.compared_with(before, [same, partial])["skipped"]

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import base64
 import json
+import zlib
 from typing import Any
 
 import pytest
-from ansible.module_utils.common.parameters import remove_values
 
 from ansible_collections.dbfleet.upgrade.plugins.filter.influxdb_legacy import FUNCTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -336,7 +336,6 @@ def test_the_planner_gets_what_it_compares() -> None:
         (later(), "copy", 700),
         (known(REFUSED), "copy", 0),
         (known(note=NOTE), "copy", 0),
-        (known({**ANSWER, "storage": {**STORAGE, "old_shards": [old_shard(1), {"bytes": "********"}]}}), "copy", 1000),
     ],
 )
 def test_the_disk_that_the_copies_need(node: dict[str, Any], kind: str, needed: int) -> None:
@@ -559,45 +558,6 @@ def test_all_nodes_of_a_cluster_have_to_be_started_at_once(forks: Any, expected:
     assert all("--forks 3" in one["remedy"] for one in found)
 
 
-def blanked(password: str, answer: dict[str, Any] | None = None) -> dict[str, Any]:
-    """What Ansible makes of a result where it finds the password."""
-    found: dict[str, Any] = remove_values(ANSWER if answer is None else answer, {password})
-    return found
-
-
-@pytest.mark.parametrize(
-    ("password", "message"),
-    [
-        ("metric", "the name of 1 database,"),
-        ("metrics", "the name of 1 database,"),
-        ("t", "the name of 2 databases,"),
-    ],
-)
-def test_a_password_that_is_a_part_of_the_name_of_a_database_is_an_error(password: str, message: str) -> None:
-    found = preflight(known(blanked(password)), given={"metrics": [{"name": "all", "regex": "/.*/"}]})
-    assert ids(found) == [("password-in-names", "error")] and message in found[0]["message"]
-
-
-@pytest.mark.parametrize(
-    ("password", "answer"),
-    [
-        ("1401", ANSWER),
-        ("1401321600", ANSWER),
-        ("6543", stored(old_shards=[old_shard(1, 1654321)])),
-        ("6543", stored(new_shards=[new_shard(1, 1654321)])),
-        ("17", member_of(17)),
-    ],
-)
-def test_a_password_that_is_a_part_of_a_number_is_an_error(password: str, answer: dict[str, Any]) -> None:
-    assert ids(preflight(known(blanked(password, answer)))) == [("password-in-numbers", "error")]
-
-
-@pytest.mark.parametrize("password", ["root", "paul", "influxdb", "srv", "short_term", "00001"])
-def test_a_password_that_is_a_part_of_what_nobody_needs_does_no_harm(password: str) -> None:
-    assert blanked(password) != ANSWER
-    assert preflight(known(blanked(password))) == []
-
-
 def test_a_way_back_that_cannot_be_had_has_to_be_accepted() -> None:
     refusal = {"msg": "No source has it. Expected: one."}
     assert ids(preflight(known(), way_back=refusal)) == [("rollback-none", "blocker")]
@@ -802,7 +762,7 @@ def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
     ("since", "told"),
     [
         (counted(1234567), "since the upgrade, and the server has 1,234,567"),
-        (counted(blanked("1234", {"rows": 12345})["rows"]), "since the upgrade, and the server has ********"),
+        ({**counted(0), "skipped": ["2 of 3 buckets"]}, "2 of 3 buckets"),
         (REFUSED, "Nobody can tell which points were written"),
         ({"skipped": True}, "Nobody can tell which points were written"),
     ],
@@ -861,24 +821,22 @@ def compared(level: str = "points", count: int = 0, new: tuple[str, ...] = (), *
     return influxdb_legacy.compared(before, result)
 
 
+def test_a_stored_baseline_with_masked_totals_still_compares() -> None:
+    metadata = {"databases": ["a"], "cluster_admins": [], "users": {}, "continuous_queries": {}}
+    content = json.dumps({"schema": 1, "level": "metadata", "metadata": metadata, "buckets": []})
+    before = {"totals": {"databases": "********"}, "content": zlib.compress(content.encode()).hex()}
+    result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": []}
+    assert influxdb_legacy.compared(before, result)["before"]["databases"] == 1
+
+
 @pytest.mark.parametrize(
-    ("changes", "sentence"),
-    [
-        ({}, "all 26,540 points of 4 series in 2 databases are there"),
-        ({"databases": 1}, "all 26,540 points of 4 series in 1 database are there"),
-        ({"level": "metadata"}, "all 2 databases are there"),
-        ({"level": "metadata", "new": ("User a",)}, "all 2 databases are there (new since then: User a)"),
-        ({"level": "metadata", "new": tuple("abcd")}, "all 2 databases are there (new since then: a, b, c and 1 more)"),
-        ({"count": 1}, "1 difference"),
-        ({"count": 3, "new": ("User a",)}, "3 differences"),
-        (
-            {"rows": blanked("65", {"rows": 26540})["rows"]},
-            "all ******** points of 4 series in 2 databases are there",
-        ),
-    ],
+    ("covered", "accept", "valid"), [(5, [], True), (4, [], False), (4, ["verification-partial"], True)]
 )
-def test_the_comparison_is_told_in_a_sentence(changes: dict[str, Any], sentence: str) -> None:
-    assert compared(**changes)["sentence"] == sentence
+def test_a_partial_record_needs_acceptance(covered: int, accept: list[str], valid: bool) -> None:
+    totals = {"covered": covered, "buckets": 5}
+    record = json.dumps({"level": "points", "before": totals, "after": totals, "differences": []})
+    files = [{"source": "proved.json", "content": base64.b64encode(record.encode()).decode()}]
+    assert influxdb_legacy.valid_proofs(files, accept) == ["proved.json"] * valid
 
 
 def test_the_report_has_both_totals_and_what_differs() -> None:

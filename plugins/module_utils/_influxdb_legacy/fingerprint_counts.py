@@ -1,0 +1,214 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Counts the values of each column of an InfluxDB 0.7 or 0.8 server in buckets of time.
+
+The series of a range are counted together, with a regular expression. Their names come from a row of each: 0.7.3's list of series is wrong
+(observed). There is no "group by time()", as each release rounds times before 1970 in a way of its own.
+
+Where shard spaces of a database have shards of different lengths, each question is for the series of one space. Of one for several, 0.8
+leaves out whole shards without a word: it searches by halves what is sorted by the beginnings of shards only (observed).
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+from ansible.module_utils.common.text.converters import to_text
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import shards_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import in_question
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
+    MICROSECONDS,
+    ordered,
+    same_length,
+)
+
+try:
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+KEYS = ("time", "sequence_number")
+SECOND, HOUR = MICROSECONDS["s"], MICROSECONDS["h"]
+
+PLAIN = re.compile(r'^[^."\\]+$')
+"""Columns that can be asked for by name. The releases take what is before a dot for a series, lose a backslash, and write beyond their
+memory at a quote."""
+
+EVERY = u"/.*/"
+REGEX_LENGTH = 3000
+"""Characters of a regular expression with several names: it is sent as a part of the URL."""
+
+
+def shard_spans(client):
+    # type: (Any) -> List[Tuple[Optional[str], int, int]]
+    """Database (None for all), first time and end of each shard. Where there is no shard, there is no data."""
+    return [
+        (shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards_of(client.shards())
+    ]
+
+
+def homes_of(client):
+    # type: (Any) -> Dict[str, Dict[str, str]]
+    """{database: {series: its shard space}} for the databases whose series cannot be asked for together. The server matches the names."""
+    homes = {}  # type: Dict[str, Dict[str, str]]
+    spaces = ordered(client.spaces()) if release(client.version()) >= HAS_SPACES else []
+    for database in {space["database"] for space in spaces}:
+        mine = [space for space in spaces if space["database"] == database]
+        if not same_length(mine):
+            homes[to_text(database)] = space_of_series(client, database, mine)
+    return homes
+
+
+def space_of_series(client, database, spaces):
+    # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
+    """Return {series: name of the first of the database's spaces that matches it}."""
+    return {name: space["name"] for space in reversed(spaces) for name in client.series(database, in_question(space["regex"]))}
+
+
+def together(names, homes):
+    # type: (Any, Dict[str, str]) -> List[List[str]]
+    """The names, sorted, those of one shard space in a list. homes: {series: its shard space}."""
+    found = {}  # type: Dict[str, List[str]]
+    for name in sorted(names):
+        found.setdefault(homes.get(name, u""), []).append(name)
+    return [found[space] for space in sorted(found)]
+
+
+def bucket_list(databases, spans, length, since, until):
+    # type: (List[str], List[Tuple[Optional[str], int, int]], int, Optional[int], int) -> List[Dict[str, Any]]
+    """The buckets with shards, in order of time: database, start (None for no limit) and end (the first time after it)."""
+    found = {
+        (end, start, database)
+        for database in databases
+        for start, end in _ranges([span[1:] for span in spans if span[0] in (None, database)], length, since, until)
+    }
+    # None is equal to no number and, since Python 3, not comparable with one
+    ordered = sorted(found, key=lambda one: (one[0], one[2]))
+    return [{"database": database, "start": start, "end": end} for end, start, database in ordered]
+
+
+def _ranges(spans, length, since, until):
+    # type: (List[Tuple[int, int]], int, Optional[int], int) -> Iterator[Tuple[Optional[int], int]]
+    """All that is before the end of the first bucket after 1970 is one bucket: the releases put such times into whatever shard."""
+    for first, end in spans:
+        for start in range(first // length * length, min(end, until), length):
+            last = min(max(start, 0) + length, until)
+            if since is None:
+                yield start if start > 0 else None, last
+            elif last > since:
+                yield max(start, since), last
+
+
+def within(start, end):
+    # type: (Optional[int], int) -> str
+    """The releases know > and < only, and take the times that stand there for included."""
+    lower = u"" if start is None else u"time > {0}u and ".format(start - 1)
+    return u"where {0}time < {1}u".format(lower, end - 1)
+
+
+def count_within(client, buckets, spans, homes, budget):
+    # type: (Any, List[Dict[str, Any]], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]], int) -> List[Dict[str, Any]]
+    """The counted buckets, as far as the budget of counts goes (0: no limit), in order of time."""
+    counted, used = [], 0
+    for bucket in buckets:
+        counts = count(client, bucket, columns_of(client, bucket, spans, homes), homes)
+        used += sum(len(counts[series]) for series in counts)
+        if 0 < budget < used:
+            break
+        counted.append(dict(bucket, counts=counts))
+    return sorted(counted, key=lambda bucket: (bucket["end"], bucket["database"]))
+
+
+def columns_of(client, bucket, spans, homes):
+    # type: (Any, Dict[str, Any], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]]) -> Dict[str, Any]
+    """{series: its columns}. Asked for each shard's part of the bucket: a row shows the columns of its shard, and no others."""
+    found = {}  # type: Dict[str, Any]
+    apart = homes.get(bucket["database"])
+    every = [regex for names in together(apart, apart) for regex in regexes(names)] if apart else [EVERY]
+    for start, end in pieces(bucket, spans):
+        for regex in every:
+            statement = u"select * from {0} {1} limit 1".format(regex, within(start, end))
+            for table in client.query(bucket["database"], statement):
+                found.setdefault(table["name"], set()).update(set(table["columns"]) - set(KEYS))
+    return found
+
+
+def pieces(bucket, spans):
+    # type: (Dict[str, Any], List[Tuple[Optional[str], int, int]]) -> List[Tuple[Optional[int], int]]
+    """The bucket, cut where a shard begins or ends."""
+    edges = {edge for span in spans if span[0] in (None, bucket["database"]) for edge in span[1:]}
+    cuts = sorted(edge for edge in edges if (bucket["start"] or 0) < edge < bucket["end"])
+    return list(zip([bucket["start"]] + cuts, cuts + [bucket["end"]]))
+
+
+def count(client, bucket, columns, homes):
+    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
+    """{series: {column: number of values that are not null}} of a bucket, without zeros. columns: by series; homes: of homes_of()."""
+    apart = homes.get(bucket["database"], {})
+    counts = {}  # type: Dict[str, Dict[str, int]]
+    for column in sorted({column for series in columns for column in columns[series]}):
+        names = [name for name in columns if column in columns[name]]
+        every = len(names) == len(columns) and not apart
+        for part in together(names, apart):
+            if PLAIN.match(column):
+                found = _counted(client, bucket, column, part, EVERY if every else one_of(part))
+            else:
+                found = list(_read(client, bucket, column, part))
+            for series, number in found:
+                if number:
+                    of_series = counts.setdefault(series, {})
+                    of_series[column] = of_series.get(column, 0) + number
+    return counts
+
+
+def _counted(client, bucket, column, names, regex):
+    # type: (Any, Dict[str, Any], str, List[str], str) -> List[Tuple[str, int]]
+    """By the server, for as many series at once as it takes. It counts one column only: of several, it counts the rows that have any.
+
+    0.8 refuses a question if a single one of its series never had the column (observed). It may be one without data in this bucket, so
+    that those with data are asked for by name; or one that lost the column since the names were taken, so that the others are asked alone.
+    """
+    if len(names) == 1 or len(regex) <= REGEX_LENGTH:
+        statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
+        try:
+            tables = client.query(bucket["database"], statement)
+            return [(table["name"], row[table["columns"].index("count")] or 0) for table in tables for row in table["points"]]
+        except FleetError as error:
+            if error.facts.get("reason") != "column":
+                raise
+            if regex != EVERY and len(names) == 1:
+                return []
+    half = 0 if regex == EVERY else len(names) // 2
+    parts = [part for part in (names[:half], names[half:]) if part]
+    return [found for part in parts for found in _counted(client, bucket, column, part, one_of(part))]
+
+
+def _read(client, bucket, column, series):
+    # type: (Any, Dict[str, Any], str, List[str]) -> Iterator[Tuple[str, int]]
+    """By reading the rows, as the server cannot be asked for the column; in the memory are those of one series in one bucket."""
+    for name in series:
+        statement = u"select * from {0} {1}".format(one_of([name]), within(bucket["start"], bucket["end"]))
+        for table in client.query(bucket["database"], statement):
+            if column in table["columns"]:
+                place = table["columns"].index(column)
+                yield table["name"], sum(row[place] is not None for row in table["points"])
+
+
+def one_of(names):
+    # type: (List[str]) -> str
+    """A regular expression that finds these series and no others. Quotes would not do: what they can hold is as for columns."""
+    return u"/^({0})$/".format(u"|".join(re.sub(r"([!-/:-@\[-`{-~])", r"\\\1", name) for name in names))
+
+
+def regexes(names):
+    # type: (List[str]) -> List[str]
+    """Those that find these series and no others together, none of them too long."""
+    regex, half = one_of(names), len(names) // 2
+    return regexes(names[:half]) + regexes(names[half:]) if half and len(regex) > REGEX_LENGTH else [regex]

@@ -1,0 +1,53 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Builds the comparison record from the results of the fingerprint modules."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import numbered, some
+
+
+def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the record. before is the baseline fingerprint, result what the module returned for it."""
+    totals = dict(before["totals"])
+    if result.get("expired_values"):
+        totals["values"] -= result["expired_values"]
+    record = {
+        "level": before["level"],
+        "method": "query",
+        "before": totals,
+        "after": result["fingerprint"]["totals"],
+        "differences": result["differences"],
+        "skipped": result.get("skipped", []),
+        "notes": [*result.get("notes", []), *(f"{one} is new" for one in result["additions"])],
+    }
+    if result["difference_count"]:
+        sentence = numbered(result["difference_count"], "difference")
+        return {**record, "differences": record["differences"] or [sentence], "sentence": sentence}
+    since = f" (new since then: {some(result['additions'])})" if result["additions"] else ""
+    return {**record, "sentence": _sentence(record, result) + since}
+
+
+def _sentence(record: Mapping[str, Any], result: Mapping[str, Any]) -> str:
+    totals = record["before"]
+    databases = numbered(totals["databases"], "database")
+    if gaps(record):
+        return f"only part of the data in {databases} was compared, and shows no difference"
+    if record["level"] == "metadata":
+        return f"the metadata of {databases} is intact; no values were compared"
+    if record["level"] == "series":
+        but = " beyond what expired" if result.get("notes") else ""
+        return f"none of {totals['series']} series in {databases} is missing{but}; no values were compared"
+    values, verified = totals["values"], result.get("verified_values", 0)
+    held = f"the 1 value in {databases} is there" if values == 1 else f"all {values} values in {databases} are there"
+    if values and not verified:
+        return f"{held}, compared by count only"
+    if verified < values:
+        return f"{held}, {values - verified} of them compared by count only"
+    return f"{held} and unchanged"
