@@ -94,6 +94,7 @@ seealso:
   - module: dbfleet.upgrade.influxdb_legacy_info
 notes:
   - Counts what the server answers, and so, in a cluster, what all its servers hold.
+  - Each bucket also includes the microsecond before its start, so a point at that time is counted twice.
   - Columns with a dot, a quote or a backslash in their names cannot be asked for. Their values are counted by reading all rows of their
     series, those of one bucket at a time.
   - Columns are found by a row of each shard. One that only other shards of the same time have, where O(baseline) was taken from

@@ -279,6 +279,24 @@ def test_old_shards_are_removed_on_proof_only(small: Callable[..., Legacy]) -> N
     assert again.statuses() == {"influx1": "nothing"}
 
 
+def test_a_partial_verification_needs_acceptance(small: Callable[..., Legacy]) -> None:
+    one = small()
+    partial = one.run(influxdb_legacy_fingerprint_row_budget=2)
+    assert partial.code != 0
+    assert "row_budget is used up" in partial.text
+    assert one.versions() == [OLD]
+
+    accepted = one.run(influxdb_legacy_fingerprint_row_budget=2, fleet_accept=["verification-partial"])
+    assert accepted.code == 0, accepted.text
+    cleanup = one.run(influxdb_legacy_cleanup=True)
+    assert "no record of a complete verification" in cleanup.text
+    assert one.marked() > 0
+
+    cleanup = one.run(influxdb_legacy_cleanup=True, fleet_accept=["verification-partial"])
+    assert cleanup.code == 0, cleanup.text
+    assert one.sh("influx1", f"ls {SHARDS}") == ""
+
+
 def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
     one = small()
     before = one.holdings()

@@ -38,7 +38,7 @@ def read_values(client, digests, content, spans, homes):
             # One shard at a time: a response has the columns of its shard.
             for start, end in pieces(bucket, spans):
                 share = 1 if start is None else (end - start) / (bucket["end"] - (bucket["start"] or 0))
-                for table in _tables(client, database, regex, (start, end, int(rows * share))):
+                for table in _tables(client, database, regex, (start, end, int(rows * share)), bucket["start"]):
                     _add(digests, (database, bucket["start"], bucket["end"], table["name"]), table, recent)
 
 
@@ -52,9 +52,12 @@ def _queries(counts, homes):
                 yield regex, sum(rows[name] for name in batch)
 
 
-def _tables(client, database, regex, whole):
-    # type: (Any, str, str, Tuple[Optional[int], int, int]) -> Iterator[Dict[str, Any]]
-    """Yield the tables of a range (start, end, expected rows), halving it until no response is cut off by its limit."""
+def _tables(client, database, regex, whole, first):
+    # type: (Any, str, str, Tuple[Optional[int], int, int], Optional[int]) -> Iterator[Dict[str, Any]]
+    """Yield the tables of a range (start, end, expected rows), halving it until no response is cut off by its limit.
+
+    A query also returns the microsecond before its start. That is dropped, except at the bucket's start (first), whose counts include it.
+    """
     pending = [whole]
     while pending:
         start, end, rows = pending.pop()
@@ -65,7 +68,7 @@ def _tables(client, database, regex, whole):
             tables = client.query(database, u"select * from {0} {1}{2}".format(regex, within(start, end), limit))
             if not divisible or all(len(table["points"]) < PAGE for table in tables):
                 for table in tables:
-                    yield dict(table, points=[row for row in table["points"] if (start is None or start <= row[0]) and row[0] < end])
+                    yield dict(table, points=[row for row in table["points"] if start == first or row[0] >= lowest])
                 continue
         middle = (lowest + end) // 2
         pending += [(middle, end, rows // 2), (start, middle, rows // 2)]

@@ -211,6 +211,7 @@ def preflight(node: Facts, target: str, wish: Facts) -> list[Finding]:
         *_of_room(node, wish["room"]),
         *_of_mounts(node, wish["room"]),
         *_of_pause(wish["pause"]),
+        *_of_future_points(node, int(wish["now"])),
     ]
     return [*found, *_of_spaces(node, wish)]
 
@@ -385,6 +386,19 @@ def _of_spaces(node: Facts, wish: Facts) -> list[Finding]:
         min(starts, default=None),
         int(wish["now"]),
     )
+
+
+def _of_future_points(node: Facts, now: int) -> Iterator[Finding]:
+    """The migration's query ends at the present time. A shard that starts within the hour may just be precreated."""
+    future = [shard["id"] for shard in node["server"]["shards"] if shard["start"] > now + 3600]
+    if future:
+        yield finding(
+            "future-points",
+            "warning",
+            f"The server has {numbered(len(future), 'shard')} for future times ({some(future)}). "
+            "0.8 does not migrate points with future times, and the verification fails if any are lost",
+            "export and delete these points before the upgrade, and write them again afterwards",
+        )
 
 
 def _of_migration(node: Facts, proofs: Sequence[str]) -> Iterator[Finding]:

@@ -209,10 +209,11 @@ class _Parser:
             query.conditions.append((column, sign, self._value()))
             return
         moment = self._moment()
+        # The real 0.7.3 and 0.8.3 include both bounds.
         if sign[0] in ">=":
-            query.start = max(query.start, moment + (sign == ">"))
+            query.start = max(query.start, moment)
         if sign[0] in "<=":
-            query.end = min(query.end, moment - (sign == "<"))
+            query.end = min(query.end, moment)
 
     def _value(self):
         # type: () -> Any

@@ -250,7 +250,7 @@ def test_a_shard_that_is_only_marked_is_a_loss(old, start):
 
 def test_lost_points_are_told_by_bucket_and_column(old, migrated):
     client = migrated.client
-    client.query("test", "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK, START + WEEK + 3 * SECOND))
+    client.query("test", "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK + 1, START + WEEK + 3 * SECOND - 1))
     result = migrated.compare(old[1])
     assert [numbers for _what, numbers in lost(result)] == ["5 values before, 3 after"] * 2
     client.query("test", "drop series events")
@@ -298,7 +298,7 @@ def test_what_was_written_since(start):
     server = start("0.8.3")
     server.migrate()
     later = START + 20 * WEEK
-    server.write(u"test", u"cpu", [(later - 1, {u"value": 1}), (later, {u"value": 1}), (later + 9 * WEEK, {u"value": 1})])
+    server.write(u"test", u"cpu", [(later - 2, {u"value": 1}), (later, {u"value": 1}), (later + 9 * WEEK, {u"value": 1})])
     taken = server.fingerprint(since="2014-09-18T00:00:00Z")["fingerprint"]
     assert (taken["rows"], taken["since"]) == ({"test": {"cpu": 2}}, "2014-09-18T00:00:00Z")
 
@@ -339,7 +339,9 @@ def test_the_defaults_are_those_of_the_documentation():
 
 
 def test_every_value_is_verified_after_migration_whatever_the_page_size(start, monkeypatch):
-    before = start("0.7.3").fingerprint(values=True)["fingerprint"]
+    server = start("0.7.3")
+    server.write(u"test", u"cpu", [(START + edge + step, {u"n": 1}) for edge in (WEEK // 2, WEEK) for step in (-1, 0)])
+    before = server.fingerprint(values=True)["fingerprint"]
     server = start("0.8.3")
     server.migrate()
     server.write(u"test", u"cpu", [(START + 5, {u"value": 7})])

@@ -852,3 +852,9 @@ def test_the_role_reaches_every_function() -> None:
         if callable(value) and not name.startswith("_") and value.__module__ == influxdb_legacy.__name__
     }
     assert public <= set(FUNCTIONS["_influxdb_legacy.node"])
+
+
+@pytest.mark.parametrize(("ahead", "expected"), [(900, []), (86400, [("future-points", "warning")])])
+def test_future_points_are_not_migrated(ahead: int, expected: list[tuple[str, str]]) -> None:
+    shards = [*SHARDS, {**SHARDS[0], "start": 1416441600 + ahead}]
+    assert ids(preflight(known({**ANSWER, "shards": shards}))) == expected
