@@ -2,7 +2,7 @@
 # Three nodes of 1.3.9, the last one with rpm, with data, users, grants, policies, a continuous query and a subscription go to 1.4.3.
 ansible:
   env:
-    LAB_UP: --mix debian12=2,rhel8=1
+    LAB_UP: --mix debian12=2,rhel8=1 --data production
 provisioner:
   inventory:
     group_vars:

@@ -3,6 +3,12 @@
   hosts: influxdb
   gather_facts: false
   tasks:
+    - name: Add the fixture, with its awkward names and a subscription, to the production data
+      ansible.builtin.command:
+        argv: ["{{ lookup('ansible.builtin.env', 'DBFLEET_LAB') }}", data, influxdb, "{{ inventory_hostname }}"]
+      delegate_to: localhost
+      changed_when: true
+
     - name: Have settings of one's own, as users do
       ansible.builtin.replace:
         path: /etc/influxdb/influxdb.conf
@@ -93,3 +99,14 @@
         that: after.stdout_lines == before.stdout_lines
         fail_msg: "Changed in check mode: {{ after.stdout_lines | symmetric_difference(before.stdout_lines) }}"
         quiet: true
+
+- name: Change the data during the upgrade
+  hosts: localhost
+  gather_facts: false
+  tasks:
+    - name: Start the clients
+      ansible.builtin.import_tasks: ../shared/tasks/start_clients.yml
+      vars:
+        clients_of: >-
+          {{ groups.influxdb | map('extract', hostvars, 'ansible_host')
+             | zip(groups.influxdb | map('extract', hostvars, 'lab_model')) | flatten }}

@@ -1,4 +1,11 @@
 ---
+- name: Stop changing the data
+  hosts: localhost
+  gather_facts: false
+  tasks:
+    - name: Stop the clients
+      ansible.builtin.import_tasks: ../shared/tasks/end_clients.yml
+
 # Between the upgrade and the second run: what the second run must leave alone is written down.
 - name: Remember
   hosts: influxdb

@@ -19,6 +19,8 @@ sys.path.insert(0, str(SCENARIO))
 
 from holdings import Influx  # noqa: E402  (the path above is needed first)
 
+from dbfleet_lab.production_model import Model  # noqa: E402
+
 NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
@@ -45,6 +47,18 @@ def state(host: Host) -> dict[str, str]:
 def holdings_before(name: str) -> dict[str, Any]:
     """What the node held before anything was done."""
     return json.loads((NOTES / f"holdings-{name}.json").read_text(encoding="utf-8"))
+
+
+@pytest.fixture
+def model(host: Host) -> Model:
+    """The production data that the node must hold, including the clients' changes."""
+    return Model.read(Path(host.ansible.get_variables()["lab_model"]))
+
+
+@pytest.fixture
+def client_operations(influx: Influx) -> dict[str, int]:
+    """The number of operations of each kind that the node acknowledged during the run."""
+    return json.loads((NOTES / "clients.json").read_text(encoding="utf-8"))[influx.address]
 
 
 @pytest.fixture

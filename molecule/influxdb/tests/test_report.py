@@ -29,8 +29,8 @@ def test_data_is_proved_equal(node: dict[str, Any]) -> None:
     assert node["data"] == "same"
     assert node["fingerprint"]["level"] == "points"
     assert node["fingerprint"]["differences"] == []
-    assert node["fingerprint"]["before"] == node["fingerprint"]["after"]
-    assert node["fingerprint"]["before"]["values"] == 120000
+    assert node["fingerprint"]["method"] == "snapshot"
+    assert not node["fingerprint"].get("skipped")
 
 
 def test_backup_is_proved(node: dict[str, Any]) -> None:

@@ -11,6 +11,9 @@ import pytest
 from holdings import Influx, holdings
 from testinfra.host import Host
 
+from dbfleet_lab import production
+from dbfleet_lab.production_clients import KINDS
+
 CONFIG = "/etc/influxdb/influxdb.conf"
 BACKUP = "backup/influxdb-1.3.9-1.4.3"
 
@@ -52,10 +55,22 @@ def test_configuration_is_the_new_one_with_the_user_s_settings(config: list[str]
     assert line in config
 
 
+def static_part(held):
+    """Leave out what the clients change; the model covers that."""
+    points = {policy: found for policy, found in held["points"].items() if not policy.startswith(production.DATABASES)}
+    grants = {user: found for user, found in held["grants"].items() if user not in production.USERS}
+    return {**held, "points": points, "grants": grants}
+
+
 def test_everything_is_still_there(influx: Influx, holdings_before: dict[str, Any]) -> None:
-    counts = [count for held in holdings_before["points"].values() for count, _digest in held.values()]
-    assert sum(counts) == 30000
-    assert holdings(influx) == holdings_before
+    before = static_part(holdings_before)
+    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
+    assert static_part(holdings(influx)) == before
+
+
+def test_production_data_matches_the_model(influx, model, client_operations):
+    assert set(client_operations) == set(KINDS)
+    assert production.differences(influx, model) == []
 
 
 def test_state_folder_is_for_root_alone(state: dict[str, str]) -> None:
