@@ -32,6 +32,8 @@ action_groups:
     - influxdb_cluster_restore
     - influxdb_cluster_shard
     - influxdb_cluster_truncate
+    - influxdb_cluster_users
+    - influxdb_compare
     - influxdb_config
     - influxdb_convert_shards
     - influxdb_data_check

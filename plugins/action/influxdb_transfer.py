@@ -12,26 +12,29 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import Follower
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import OPTIONS, too_late
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import too_late
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer, FollowingAction, driven
-
-MODULE = "dbfleet.upgrade.influxdb_transfer"
 
 
 class ActionModule(FollowingAction):
+    module = "dbfleet.upgrade.influxdb_transfer"
+    label = "transfer"
+    spec = OPTIONS
+
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
         result: Answer = super().run(tmp, task_vars)
-        _validation, options = self.validate_argument_spec(argument_spec=OPTIONS)
+        _validation, options = self.validate_argument_spec(argument_spec=self.spec)
 
         def ask(limit: float, begin: bool) -> Answer:
             # What the user wrote, and not options: the paths in these are the controller's.
             asked = dict(self._task.args, limit=limit, begin=begin)
-            answer: Answer = self._execute_module(module_name=MODULE, module_args=asked, task_vars=task_vars)
+            answer: Answer = self._execute_module(module_name=self.module, module_args=asked, task_vars=task_vars)
             return answer
 
         def say(text: str) -> None:
             if not self._task.check_mode:
-                Display().display(f"{(task_vars or {}).get('inventory_hostname', '')}  transfer: {text}")
+                Display().display(f"{(task_vars or {}).get('inventory_hostname', '')}  {self.label}: {text}")
 
         follower = TransferFollower(
             ask=ask,
@@ -49,7 +52,7 @@ class ActionModule(FollowingAction):
 class TransferFollower(Follower):
     """Begun by the first call alone, as a migration is."""
 
-    goes_on = "a transfer that has begun goes on by itself"
+    goes_on = "a transfer or comparison that has begun goes on by itself"
 
     def _late(self, progress: Answer) -> FleetError:
         return too_late(self.limit, progress)

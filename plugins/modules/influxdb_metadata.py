@@ -18,8 +18,8 @@ description:
     their rights, and continuous queries. No points are copied; M(dbfleet.upgrade.influxdb_transfer) does that afterwards.
   - Never takes anything away. A retention policy that is there keeps points at least as long as it did, and users keep their rights. What
     stays different is in RV(different).
-  - No server tells the password of a user, not even in a form that another one would take. So only users in O(passwords) are made, and the
-    others are named in RV(without_password).
+  - InfluxQL does not expose passwords, so only users in O(passwords) are created, and the others are named in RV(without_password). For
+    InfluxDB Cluster, M(dbfleet.upgrade.influxdb_cluster_users) can create them first from their hashes.
   - Subscriptions are not made. Each sends points to a place that may not be meant to have them twice.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb

@@ -157,6 +157,10 @@ node:
   returned: success
   type: dict
   sample: {ID: 1}
+metadata:
+  description: Databases and users as in RV(dbfleet.upgrade.influxdb_info#module:metadata), for M(dbfleet.upgrade.influxdb_metadata).
+  returned: success
+  type: dict
 counts:
   description: How much there is of each. Shards of deleted groups are not counted.
   returned: success
@@ -169,6 +173,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import counts, load
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.stored_metadata import as_shown
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -180,7 +185,7 @@ def info(path):
     # type: (str) -> Dict[str, Any]
     """Return the result of the module."""
     found = load(local(path))
-    return dict(found, counts=counts(found), changed=False)
+    return dict(found, counts=counts(found), metadata=as_shown(found), changed=False)
 
 
 def main():

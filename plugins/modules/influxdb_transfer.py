@@ -9,129 +9,54 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_transfer
-short_description: Transfer the data of a running InfluxDB server into another server or cluster
+short_description: Transfer the data of an InfluxDB server into another server or cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influx_inspect export) on the node of a server of InfluxDB 1.x, and writes what it exports to a cluster of InfluxDB Enterprise or
-    InfluxDB Cluster, or to another server, over HTTP. No file lies between, and clients may write meanwhile.
-  - The databases and retention policies have to be there, and to keep points at least as long as those of the source. An export has neither
-    them nor users and continuous queries. Where one is missing, nothing is sent.
-  - Works shard by shard, in a process of its own that goes on where the connection is lost. What is finished is noted in
-    F(transfer/finished.json) of O(state_dir). A later run sends only the files that the server has written since, and the shards that
-    the target has no longer. So after an interruption, by whatever, run it again. Without that file, everything is sent again.
-  - What is written to a shard after its turn has come is not sent. Have clients write to both sides, and run the module once more, if you
-    like only for the time between, by O(start) and O(end).
-  - Ends well only if every value was stored. What the target refuses is named and counted, and all else is sent nevertheless.
-  - The controller asks again every 20 seconds at the latest, and shows how far it is, in a line for every change.
+  - Reads the TSM files, tombstones and WAL of an InfluxDB 1.x server on its node, and writes the values over HTTP to a cluster of InfluxDB
+    Enterprise or InfluxDB Cluster, or to another server. The source may be running or stopped, and its directories may have been moved.
+  - The databases and retention policies must exist on the target and retain data at least as long. Otherwise nothing is sent.
+  - Sends only what the target lacks. A value that was corrected on the source replaces its earlier copy, unless clients have changed that
+    part of the measurement on the target. Nothing is ever deleted on the target.
+  - Works shard by shard in a detached process, which survives a lost connection. Shards unchanged since their transfer are skipped,
+    so run the module again after an interruption, or to send later writes.
+  - Values that cannot be transferred are counted, named and saved in RV(unsent_dir). The module sends all others and then fails.
+  - While it copies a shard from before an increase of the shard duration, the target's retention policy has that shorter shard duration.
 attributes:
   check_mode:
     support: full
-    description: Says whether there is anything to transfer, and refuses what would be refused. Sends nothing.
+    description: Reports whether any shard has changed since its transfer, and refuses what would be refused. Sends nothing.
   diff_mode:
     support: none
     description: The data of the source is the same before and after.
 options:
-  data_nodes:
-    description:
-      - The address of every data node of the cluster, or that of the one server.
-      - Each connection begins with another one, and goes on with the next where one is down.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address of the data node, as seen from the node of the source.
-        type: str
-        required: true
-      port:
-        description: Port of its HTTP API; O(port) if not given.
-        type: int
-  port:
-    description: Port of the HTTP API of the data nodes.
-    type: int
-    default: 8086
-  ssl:
-    description: Whether they speak HTTPS.
-    type: bool
-    default: false
-  validate_certs:
-    description: Whether their certificates are verified.
-    type: bool
-    default: true
-  ca_path:
-    description: PEM file on the node with the certificate authorities to trust. Without it, those that the node trusts.
-    type: path
-  username:
-    description: An administrator of the target. Needed only where it asks for a password.
-    type: str
-  password:
-    description: Password of O(username). It is sent in a header, and written nowhere.
-    type: str
-  timeout:
-    description: Seconds to wait for a connection, and for the next byte of an answer.
-    type: int
-    default: 30
-  patience:
-    description:
-      - Seconds for which a request is tried again while no data node takes it, because they are down, overloaded or answer with an error of
-        the server. After that the transfer ends with a failure.
-      - A data node that cannot write to its disk ends it at once.
-    type: int
-    default: 600
-  databases:
-    description: The databases to transfer. Without them, all but C(_internal).
-    type: list
-    elements: str
-  retention_policy:
-    description: The retention policy to transfer, of every database that has it. Without it, all of them.
-    type: str
-  start:
-    description: Transfer no points before this time (RFC3339).
-    type: str
-  end:
-    description: Transfer no points after this time (RFC3339).
-    type: str
   connections:
     description: How many requests are under way at a time. Fewer are a smaller load for the target.
     type: int
     default: 4
+  conflicts:
+    description:
+      - What to do where the target has another value that a client may have written.
+      - V(keep) counts it in RV(conflicting_values). V(overwrite) checks every shard again and sends the source's value.
+    type: str
+    choices: [keep, overwrite]
+    default: keep
   program:
-    description: The influx_inspect to run, of 1.1 or later. A later release reads the files of earlier ones.
+    description: Ignored. The module reads the files itself.
     type: path
     default: /usr/bin/influx_inspect
-  state_dir:
-    description: Folder for notes. It needs room for the write-ahead log of one shard.
-    type: path
-    default: /var/lib/dbfleet
-  begin:
-    description:
-      - Whether to begin a transfer where none runs.
-      - With V(false), the module waits for the one that runs, or says how the last one ended.
-    type: bool
-    default: true
-  limit:
-    description: >-
-      Seconds to wait for the end. After that the module fails with the reason V(limit), and the transfer goes on; run again to join it.
-    type: float
-    default: 86400
-  reconnect_timeout:
-    description: Seconds that the controller tries to reach the node again after a lost connection, before it counts as unreachable.
-    type: int
-    default: 300
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_migration
 seealso:
-  - module: dbfleet.upgrade.influxdb_fingerprint
+  - module: dbfleet.upgrade.influxdb_compare
     description: Compare both sides afterwards.
   - module: dbfleet.upgrade.influxdb_hinted_handoff_info
     description: See whether a data node that was down has all points.
 notes:
   - Needs root, or the user of the service. Writes nothing to the folders of the server.
-  - Tried from InfluxDB 1.3.9 and 1.8.10 into InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
-  - Where clients change points that they wrote before, and write to both sides, the transfer may bring back the former value.
-  - Points that were deleted a short time ago, which only the write-ahead log knows, are there again on the target; see RV(deleted).
+  - Tested with InfluxDB Cluster and InfluxDB OSS as the target. Not tested on InfluxDB Enterprise.
 """
 
 EXAMPLES = r"""
@@ -162,19 +87,24 @@ started:
   returned: success
   type: bool
 stored_values:
-  description:
-    - Number of values that the target took. The export has each field of a point by itself, so that a point with three fields counts three
-      times.
-    - What lies in the data and still in the write-ahead log counts twice.
+  description: Number of values that the target stored. A point with three fields has three values.
   returned: success
   type: int
   sample: 120000
+conflicting_values:
+  description: Number of values that were not sent because the target has another value.
+  returned: success
+  type: int
+unsent_dir:
+  description: Directory with the values that could not be transferred, as JSON lines. It exists only if there were any.
+  returned: success
+  type: str
 expired_values:
   description: Number of values that the target did not take as they are older than its retention policy keeps them.
   returned: success
   type: int
 refused_values:
-  description: Number of values that the target refused for other reasons. The module fails then.
+  description: Number of values that the target refused or that line protocol cannot carry. The module fails unless they are accepted.
   returned: always, but for refusals before the start
   type: int
 refused:
@@ -205,12 +135,12 @@ refused:
       count: 20
       example: cpu,host=web1 load=0.5 1594598400000000000
 unread:
-  description: What influx_inspect said of files that it could not read. The module fails then.
+  description: Shards with a damaged file, or for which the target rejects queries. The module fails unless they are accepted.
   returned: always, but for refusals before the start
   type: list
   elements: str
 deleted:
-  description: Shards from which points were deleted that the server keeps in its write-ahead log still. Delete them on the target too.
+  description: Shards in which this run found copied points that were since deleted on the source. Delete them on the target too.
   returned: success
   type: list
   elements: str
@@ -260,9 +190,9 @@ seconds:
 reason:
   description:
     - Before anything is sent, V(source), the databases or shards are not as expected; V(policies), the target lacks a retention policy or
-      keeps its points for a shorter time; V(program), influx_inspect cannot do it; V(running), another transfer runs.
-    - V(refused), the target did not take every value; V(unread), influx_inspect could not read every file; V(files), files of the source
-      changed too quickly, V(busy), the target took no requests for O(patience); V(full), a data node cannot write to its disk; V(state),
+      keeps its points for a shorter time; V(running), another transfer runs.
+    - V(refused), the target did not take every value; V(unread), a shard could not be read;
+      V(busy), the target took no requests for O(patience); V(full), a data node cannot write to its disk; V(state),
       O(state_dir) has no room.
     - V(interrupted), the process of the transfer is gone; V(limit), it is not over yet; V(error), it ended with an error of its own.
     - V(credentials), V(tls), V(unreachable) or V(server), the target could not be asked.
@@ -270,29 +200,18 @@ reason:
   type: str
 """
 
-import time
-
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import OPTIONS, Call
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import Call
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS, Transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def transfer(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return Call(params, detach, time.time, time.sleep).perform(check_mode)
 
 
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: transfer(module.params, module.check_mode))
+    run(module, Call(Transfer, module.params, module.check_mode, detach).perform)
 
 
 if __name__ == "__main__":

@@ -5,13 +5,17 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import ExitStack
+from pathlib import Path
 
 import pytest
 from change import Change
+from migration import Migration
 
 from dbfleet_lab import production
 from dbfleet_lab.influxd import Influxd, default_binary
+from dbfleet_lab.loopback_cluster import VARIABLE, LoopbackCluster
 
 
 @pytest.fixture(scope="session")
@@ -54,3 +58,14 @@ def change(server, tmp_path):
     started = Change(server, tmp_path / "backup")
     yield started
     started.conclude()
+
+
+@pytest.fixture
+def migration(server, start_server, tmp_path):
+    """From `server` into a second server, or into three data nodes if DBFLEET_INFLUXDB_CLUSTER is set. Both have the database db."""
+    with ExitStack() as stack:
+        cluster = LoopbackCluster(Path(os.environ[VARIABLE]), tmp_path, stack) if os.environ.get(VARIABLE) else None
+        started = Migration(server, cluster.add_nodes(3) if cluster else [start_server()], tmp_path / "state", cluster)
+        server.query("CREATE DATABASE db")
+        started.metadata()
+        yield started

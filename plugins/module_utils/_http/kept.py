@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import base64
+import contextlib
 import ssl
 
 try:
@@ -24,7 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, plain
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -53,10 +54,16 @@ class Kept(object):
     def send(self, method, path, data=None, headers=None):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> plain.Reply
         """Raises for no status of HTTP. After a failure, the next request makes a new connection."""
+        with self.stream(method, path, data, headers) as response:
+            return plain.Reply(response.status, to_native(response.read(), errors="surrogate_or_replace"), response)
+
+    @contextlib.contextmanager
+    def stream(self, method, path, data=None, headers=None):
+        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Iterator[Any]
+        """Yield the unread response. Read it to its end, or call close()."""
         try:
             self._http.request(method, path, data, dict(self._headers, **(headers or {})))
-            response = self._http.getresponse()
-            return plain.Reply(response.status, to_native(response.read(), errors="surrogate_or_replace"), response)
+            yield self._http.getresponse()
         except ssl.SSLError as error:
             self.close()
             raise connection.untrusted(self.url, str(error))

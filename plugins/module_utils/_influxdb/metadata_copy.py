@@ -25,6 +25,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+PLACEHOLDER = u"dbfleet_placeholder"
+"""Every new database gets a default retention policy. Dropping that one is the only way to have none."""
 NONE = "NO PRIVILEGES"
 """What SHOW GRANTS says of a database on which everything was revoked."""
 
@@ -84,7 +86,10 @@ class Plan(object):
             text = u"CREATE DATABASE " + quote(name)
             if default:
                 text += u" WITH {0} NAME {1}".format(self._terms(default[0]), quote(default[0]["name"]))
-            self.steps.append((what, text))
+                self.steps.append((what, text))
+            else:
+                drop = u"DROP RETENTION POLICY {0} ON {1}".format(PLACEHOLDER, quote(name))
+                self.steps += [(what, text + u" WITH NAME " + PLACEHOLDER), (u"no default retention policy for " + what, drop)]
             known = {policy["name"]: policy for policy in default}
         else:
             known = {policy["name"]: policy for policy in self._databases[name]["retention_policies"]}
@@ -139,7 +144,7 @@ class Plan(object):
 
     def user(self, wanted, databases):
         # type: (Found, Any) -> None
-        """No server tells a password, nor takes its hash."""
+        """InfluxQL neither shows nor accepts a password hash."""
         name = wanted["name"]
         what = u"user {0}".format(name)
         there = self._users.get(name)

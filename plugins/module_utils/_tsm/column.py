@@ -41,6 +41,10 @@ class Block(object):
         # type: () -> Tuple[List[int], List[Any]]
         raise NotImplementedError
 
+    def is_unsigned(self):
+        # type: () -> bool
+        raise NotImplementedError
+
     def count(self):
         # type: () -> int
         return len(self.decode()[0])
@@ -80,6 +84,10 @@ class FileBlock(Block):
         self._decoded = self._decoded or self._parse(encoding.decode)
         return self._decoded
 
+    def is_unsigned(self):
+        # type: () -> bool
+        return bool(self.content()[0] == encoding.UNSIGNED)
+
     def count(self):
         # type: () -> int
         return self._parse(encoding.count)
@@ -99,8 +107,9 @@ class FileBlock(Block):
 class WalBlock(Block):
     """The points that the WAL holds for a key; at least one."""
 
-    def __init__(self, values):
-        # type: (Dict[int, Any]) -> None
+    def __init__(self, values, log):
+        # type: (Dict[int, Any], bytes) -> None
+        self._log = log
         times = sorted(values)
         self.first, self.last = times[0], times[-1]
         self._decoded = (times, [values[time] for time in times])
@@ -111,6 +120,10 @@ class WalBlock(Block):
 
     content = decode
 
+    def is_unsigned(self):
+        # type: () -> bool
+        return wal.last_type(self._log) == wal.UNSIGNED
+
 
 def blocks(column):
     # type: (Sequence[Any]) -> List[Block]
@@ -119,7 +132,7 @@ def blocks(column):
     for source, data, tombstones in column:
         if source is None:
             values = wal.replay(data)
-            found += [WalBlock(values)] if values else []
+            found += [WalBlock(values, data)] if values else []
         else:
             deleted = [RANGE.unpack_from(tombstones, at) for at in range(0, len(tombstones), RANGE.size)]
             found += [FileBlock(source, ENTRY.unpack_from(data, at), deleted) for at in range(0, len(data), ENTRY.size)]

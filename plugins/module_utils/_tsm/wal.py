@@ -30,6 +30,7 @@ WRITE, DELETE_KEYS, DELETE_RANGE = 1, 2, 3
 
 POINTS = {1: struct.Struct(">qd"), 2: struct.Struct(">qq"), 3: struct.Struct(">q?"), 5: struct.Struct(">qQ")}
 """The points of fixed size by their type: float, integer, boolean, unsigned."""
+UNSIGNED = 5
 STRING, STRING_HEADER = 4, struct.Struct(">qI")
 TYPE_AND_KEY_LENGTH, COUNT = struct.Struct(">BH"), struct.Struct(">I")
 DELETION = HEADER.pack(0, 0)
@@ -125,6 +126,21 @@ def operations(log):
         else:
             yield [], RANGE.unpack_from(log, at)
             at += RANGE.size
+
+
+def last_type(log):
+    # type: (bytes) -> int
+    """Return the type of the last write in the log of a key."""
+    at = found = 0
+    while at < len(log):
+        kind, count = HEADER.unpack_from(log, at)
+        at, found = at + HEADER.size, kind or found
+        if kind == STRING:
+            for _point in range(count):
+                at += STRING_HEADER.size + STRING_HEADER.unpack_from(log, at)[1]
+        else:
+            at += count * POINTS[kind].size if kind else RANGE.size
+    return found
 
 
 def replay(log):

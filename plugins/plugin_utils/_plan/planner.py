@@ -45,7 +45,15 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 # What this module itself can find, and what only shows after the plan; naming one of these in fleet_accept is never a mistake.
-_OWN_BLOCKERS = ("node-unreachable", "one-way", ACCEPT_PARTIAL, "security-changed")
+_OWN_BLOCKERS = (
+    "node-unreachable",
+    "one-way",
+    ACCEPT_PARTIAL,
+    "security-changed",
+    "values-different",
+    "values-extra",
+    "values-unsent",
+)
 _PACKAGE_MANAGERS = ("dpkg", "rpm")
 # How uname and rpm name what dpkg names otherwise.
 _ARCHITECTURES = {

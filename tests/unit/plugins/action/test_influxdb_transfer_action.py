@@ -49,7 +49,7 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
     assert [begin for _limit, begin in asked] == [True, False, False]
     assert said == [
         "1/2 shards, 1.0 of 2.0 KiB, 51 B/s, about 20 s left",
-        "the connection is lost; a transfer that has begun goes on by itself; trying to reach the node again",
+        "the connection is lost; a transfer or comparison that has begun goes on by itself; trying to reach the node again",
         "the node can be reached again",
         "2/2 shards, 2.0 of 2.0 KiB",
     ]
@@ -58,7 +58,4 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
 def test_the_limit_is_that_of_the_whole() -> None:
     late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
     result, _said, _asked = follow([dict(late), dict(late)], 40.0)
-    assert (
-        result["msg"].startswith("After 40 seconds 1 of 2 shards are transferred")
-        and "joins the transfer" in result["msg"]
-    )
+    assert result["msg"].startswith("After 40 seconds 1 of 2 shards are done") and "joins the transfer" in result["msg"]

@@ -11,9 +11,15 @@ import socket
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import writer as writing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.writer import Nodes, Place, Writer
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.transfer_sides import address, serve
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import writer as writing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.writer import Writer
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_transfer.write_server import (
+    LINE,
+    address,
+    serve,
+)
 
 PLACE = Place("odd name-db", "one week")
 LINES = b"".join(b"cpu,host=a load=%di %d\n" % (number, number) for number in range(1000))
@@ -77,17 +83,20 @@ def closed():
 def write(lines, servers, clock=None, connections=1, patience=60):
     clock = clock or Clock()
     writer = Writer(servers, connections, patience, clock, clock.sleep)
+    refused = []
+    writer.begin(PLACE, lambda reason, values: refused.append((reason, len(values))))
     try:
-        writer.write(PLACE, lines, lines.count(b"\n"))
+        for series, field, literal, time in LINE.findall(lines):
+            writer.add(series, field, [int(time)], [literal])
         writer.settle()
     finally:
         writer.close()
-    return writer.counts()
+    return {"stored_values": writer.stored, "expired_values": writer.expired, "refused": refused}
 
 
 def test_every_value_arrives_as_it_is(server):
     lines = u'm\\ x,t=\xe9 f=1.5 1594598400123456789\nm\\ x,t=\xe9 s="a \\" b" -5\nm\\ x,t=\xe9 i=9223372036854775807i 1\n'.encode("utf-8")
-    assert write(lines, [address(server)]) == {"stored_values": 3, "expired_values": 0, "refused_values": 0, "refused": []}
+    assert write(lines, [address(server)]) == {"stored_values": 3, "expired_values": 0, "refused": []}
     assert server.writes == [lines]
     [_failures, (path, login)] = server.heads
     assert path == "/write?db=odd+name-db&rp=one+week&precision=ns&consistency=all" and login == "Basic YWRtaW46b2YgdGhlIHRhcmdldA=="
@@ -117,15 +126,16 @@ def test_while_a_data_node_is_down_the_others_are_enough(server):
     """The one that was asked has stored the lines then, and keeps them for the one that is down."""
     clock = Clock()
     writer = Writer([address(server)], 1, 60, clock, clock.sleep)
+    writer.begin(PLACE, None)
     for number in range(3):
         server.troubles = [(500, {"error": "partial write"})] if number != 1 else []
-        writer.write(PLACE, b"a v=1 %d\n" % number, 1)
+        writer.add(b"a", b"v", [number], [b"1"])
         writer.settle()
         clock.now += 200
     writer.close()
     levels = [path.rpartition("=")[2] for path, _login in server.heads if path.startswith("/write")]
     assert levels == ["all", "all", "one", "one", "all", "all", "one"]
-    assert writer.counts()["stored_values"] == 3 and clock.slept == []
+    assert writer.stored == 3 and clock.slept == []
 
 
 WAL = "write /var/lib/influxdb/wal/metrics/autogen/1/_00001.wal: "
@@ -192,13 +202,11 @@ def test_wrong_credentials_are_not_tried_again(server, code):
 def test_values_of_another_type_are_named_and_all_others_written(server, status):
     """A data node says it with status 500, which is no reason to try again."""
     server.status, server.types = status, {b"load": b"i"}
-    wrong = b"".join(b"disk,host=b load=0.5 %d\ndisk,host=b idle=t %d\n" % (number, number) for number in range(300))
+    wrong = b"".join(b"disk,host=b load=0.5 %d\ndisk,host=c idle=t %d\n" % (number, number) for number in range(300))
     found = write(LINES + wrong, [address(server)])
     reason = 'field type conflict: input field "load" on measurement "disk" is type float, already exists as type integer'
-    refusal = {"reason": reason, "count": 300, "example": "disk,host=b load=0.5 0"}
-    refusal.update(database=PLACE.database, retention_policy=PLACE.policy)
-    assert found == {"stored_values": 1300, "expired_values": 0, "refused_values": 300, "refused": [refusal]}
-    assert len(server.points) == 1300 and len(server.writes) == 3
+    assert found == {"stored_values": 1300, "expired_values": 0, "refused": [(reason, 300)]}
+    assert len(server.points) == 1300 and len(server.writes) == 4
 
 
 def test_what_a_refusal_hides_is_written_all_the_same(server):
@@ -211,40 +219,47 @@ def test_what_a_refusal_hides_is_written_all_the_same(server):
 def test_expired_values_are_counted_apart(server):
     server.oldest = 400
     found = write(LINES, [address(server)])
-    assert (found["stored_values"], found["expired_values"], found["refused_values"]) == (600, 400, 0)
-    assert len(server.points) == 600 and len(server.writes) == 3
+    assert (found["stored_values"], found["expired_values"], found["refused"]) == (600, 400, [])
+    assert len(server.points) == 600 and len(server.writes) == 4
 
 
-def test_a_line_that_would_be_a_comment_is_refused(server):
-    """A server takes it with 204, and keeps nothing."""
-    lines = b"#a v=1 1\nb v=1 2\n"
-    found = write(lines, [address(server)])
-    assert (found["stored_values"], found["refused_values"]) == (1, 1) and "begins with #" in found["refused"][0]["reason"]
-    assert write(b"#a v=1 1\n", [address(server)])["refused_values"] == 1 and len(server.writes) == 1
+def test_a_time_without_a_shard_group_is_refused_and_not_waited_for(server):
+    server.troubles = [(500, {"error": "nil shard group"})] * 2
+    assert write(b"a v=1 -9223372036854775806\n", [address(server)], patience=0)["refused"] == [("nil shard group", 1)]
+
+
+def test_fields_with_the_same_timestamps_share_a_line(server):
+    write(b"a%s v=1 1\na%s w%d=2i 1\n", [address(server)])
+    assert server.writes == [b"a%s v=1,w%d=2i 1\n"]
+
+
+def test_a_line_that_would_swallow_the_next_is_sent_alone(server):
+    writer = Writer([address(server)], 1, 0, Clock(), None)
+    writer.begin(PLACE, None)
+    for series in (b"a", br'b,k\\ x=v"', b"c"):
+        writer.add(series, b"v", [1, 2], [b"1", b"2"])
+    writer.settle()
+    writer.close()
+    assert [body.count(b"\n") for body in server.writes] == [2, 1, 1, 2]
 
 
 def test_too_large_requests_are_made_smaller(server):
-    server.troubles = [(413, {"error": "Request Entity Too Large"})]
-    assert write(LINES, [address(server)])["stored_values"] == 1000 and len(server.writes) == 3
+    server.troubles = [(413, {"error": "Request Entity Too Large"})] * 2
+    assert write(LINES, [address(server)])["stored_values"] == 1000 and len(server.writes) == 4
 
 
-def test_the_reasons_that_are_kept_are_few_and_all_are_counted(server):
-    server.troubles = [(400, {"error": "unable to parse '{0}'".format(number)}) for number in range(200)]
-    found = write(LINES, [address(server)])
-    assert found["refused_values"] + found["stored_values"] == 1000
-    assert len(found["refused"]) == writing.KINDS < found["refused_values"]
-
-
-def test_several_requests_are_under_way_at_a_time_and_settle_waits_for_all(server):
+def test_several_requests_are_under_way_at_a_time_and_settle_waits_for_all(server, monkeypatch):
+    monkeypatch.setattr(writing, "BATCH_VALUES", 1)
     clock = Clock()
     writer = Writer([address(server)], 3, 60, clock, clock.sleep)
     server.gate.clear()
-    for number in range(6):  # three are under way, and three wait
-        writer.write(PLACE, b"a v=1 %d\n" % number, 1)
+    writer.begin(PLACE, None)
+    for number in range(5):  # three are under way, one is queued, one is being filled
+        writer.add(b"a", b"v", [number], [b"1"])
     assert server.points == {}
     server.gate.set()
     writer.settle()
-    assert len(server.points) == 6 and writer.counts()["stored_values"] == 6
+    assert len(server.points) == 5 and writer.stored == 5
     writer.close()
 
 

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Creates users in InfluxDB Cluster with the password hashes of a standalone server.
+
+POST /execute is the internal call with which its data nodes change metadata. InfluxDB Enterprise is never sent it.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import json
+import os
+import re
+import time
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import SERVER, MetaNode
+
+try:
+    from typing import Any, Dict, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CREATE_USER, CREATE_USER_EXTENSION = 13, 113
+"""From services/meta/internal/meta.proto."""
+OPEN_VERSION = re.compile(r"1\.8\.\d+-c1\.[0-7]\.")
+"""In a version of InfluxDB Enterprise, both numbers have the same minor version."""
+
+
+class UserApi(MetaNode):
+    """A meta node client that needs only the standard library, so that the hashes never pass through the controller."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        self.url, self._params, self._clock = connection.base_url(params), params, time.time
+
+    def _exchange(self, method, path, form):
+        # type: (str, str, Any) -> Tuple[int, str]
+        with contextlib.closing(Kept(self._params, SERVER)) as http:
+            reply = http.send(method, path, form, self._token())
+        return reply.code, reply.text
+
+    def takes_hashes(self):
+        # type: () -> bool
+        versions = [member["version"] for member in self.members() if member["version"]]
+        return bool(versions) and all(OPEN_VERSION.match(one) for one in versions) and self._exchange("GET", "/user", None)[0] != 404
+
+    def users(self):
+        # type: () -> Set[str]
+        with self._understood("/user"):
+            return {to_native(user["name"]) for user in json.loads(self._send("GET", "/user", None)).get("users") or ()}
+
+    def create(self, name, hashed, is_admin):
+        # type: (str, str, bool) -> None
+        user = _field(1, to_bytes(name)) + _field(2, to_bytes(hashed)) + _field(3, int(is_admin))
+        self._exchange("POST", "/execute", _field(1, CREATE_USER) + _field(CREATE_USER_EXTENSION, user))
+
+
+def copy_users(params, check_mode, connect=UserApi):
+    # type: (Dict[str, Any], bool, Any) -> Dict[str, Any]
+    """Return the result of influxdb_cluster_users."""
+    content = metastore.content_of(os.path.join(local(params["meta_dir"]), "meta.db"))
+    stored = {user["name"]: user for user in metastore.parse_metastore(content)["users"]}
+    wanted = set(stored if params["users"] is None else params["users"])
+    if wanted - set(stored):
+        raise FleetError("The server has no user {0}".format(some(sorted(wanted - set(stored)))), remedy="correct users", reason="source")
+    leader = find_leader(params, connect)[0]
+    if not leader.takes_hashes():
+        return {"changed": False, "supported": False, "created": []}
+    missing, hashes = sorted(wanted - leader.users()), metastore.password_hashes(content)
+    if not check_mode:
+        for name in missing:
+            leader.create(name, hashes[name], stored[name]["admin"])
+        failed = sorted(wanted - leader.users())
+        if failed:
+            raise FleetError("{0} did not create {1}".format(leader.url, some(failed)), remedy="see its log and run again", reason="server")
+    return {"changed": bool(missing), "supported": True, "created": missing}
+
+
+def _field(number, value):
+    # type: (int, Any) -> bytes
+    """Encode a protobuf field that holds bytes or an integer."""
+    if isinstance(value, bytes):
+        return _varint(number << 3 | metastore.BYTES) + _varint(len(value)) + value
+    return _varint(number << 3 | metastore.VARINT) + _varint(value)
+
+
+def _varint(number):
+    # type: (int) -> bytes
+    return bytes(bytearray([number])) if number < 128 else bytes(bytearray([number & 127 | 128])) + _varint(number >> 7)

@@ -1,0 +1,152 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the transfer and the comparison share: their options, and a pass over the spans that records its progress."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import resource
+import time
+import traceback
+from multiprocessing.pool import ThreadPool
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Source, checksum
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.target import Target
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import SPILL_DIRECTORY
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+OPTIONS = dict(
+    {name: option for name, option in dict(connection.arguments(8086), **FOLDERS).items() if name != "host"},
+    data_nodes={"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS},
+    databases={"type": "list", "elements": "str"},
+    retention_policy={"type": "str"},
+    start={"type": "str"},
+    end={"type": "str"},
+    accept={"type": "list", "elements": "str", "default": []},
+    patience={"type": "int", "default": 600},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    begin={"type": "bool", "default": True},
+    limit={"type": "float", "default": 86400},
+    reconnect_timeout={"type": "int", "default": 300},
+)
+
+PROGRESS = {"shards_total": 0, "shards_done": 0, "bytes_total": 0, "bytes_done": 0, "shard": None}  # type: Dict[str, Any]
+REPORT_INTERVAL = 1.0
+
+
+class Job(object):
+    """The constructor rejects bad input and changes nothing. Subclasses call plan(), and implement process() and conclude()."""
+
+    NAME = RECORD = ""
+    """What messages call the job, and the name of its document in the state directory."""
+    WRITES = False
+
+    def __init__(self, params, state):
+        # type: (Dict[str, Any], Any) -> None
+        self.params, self.state = params, state
+        self.accepted = {name.strip() for name in params["accept"]}
+        self.servers = connection.targets(params, "data_nodes")
+        self.source = Source(params)
+        self.target = Target(Nodes(self.servers, 0, time.time, time.sleep))
+        self.target.nodes.close()
+        self.target.require(self.source.policies)
+        self.target.nodes = Nodes(self.servers, params["patience"], time.time, time.sleep)
+        self.readers = [Reader(server) for server in self.servers]
+        self.finished = state.finished()
+        self.record = self.empty_record()
+        self.due = []  # type: List[Any]
+        self._reported = time.time()
+        self._pool = None  # type: Any
+
+    @staticmethod
+    def results():
+        # type: () -> Dict[str, Any]
+        """Return the module's results before any work."""
+        raise NotImplementedError
+
+    @classmethod
+    def empty_record(cls):
+        # type: () -> Dict[str, Any]
+        return dict(cls.results(), finished=False, error=None, reason=None, **PROGRESS)
+
+    def plan(self, spans, due):
+        # type: (List[Any], List[Any]) -> None
+        self.due = due
+        total, left = (sum(span.bytes for span in some) for some in (spans, due))
+        self.record.update(shards_total=len(spans), shards_done=len(spans) - len(due), bytes_total=total, bytes_done=total - left)
+
+    def process(self, span):
+        # type: (Any) -> None
+        raise NotImplementedError
+
+    def conclude(self):
+        # type: () -> None
+        raise NotImplementedError
+
+    def run(self):
+        # type: () -> None
+        """Work to the end and record the outcome, whatever it is."""
+        try:
+            self.work()
+            self.conclude()
+        except FleetError as error:
+            self.record.update(error=str(error), reason=error.facts.get("reason"))
+        except EnvironmentError as error:
+            remedy = "run as root, and check the free disk space in {0} and {1}".format(plain(self.state.directory), SPILL_DIRECTORY)
+            self.record.update(error=str(FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)), reason="state")
+        except Exception as error:
+            traceback.print_exc()
+            self.record.update(error="The {0} ended with {1!r}".format(self.NAME, error), reason="error")
+        self.record["finished"] = True
+        self.state.write(self.RECORD, self.record)
+
+    def work(self):
+        # type: () -> None
+        open_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (open_files, open_files))
+        self._pool = ThreadPool(len(self.readers))
+        try:
+            for span in self.due:
+                self.record["shard"] = span.name
+                if time.time() - self._reported >= REPORT_INTERVAL:
+                    self._reported = time.time()
+                    self.state.write(self.RECORD, self.record)
+                self.process(span)
+                self.record.update(shard=None, shards_done=self.record["shards_done"] + 1)
+                self.record["bytes_done"] += span.bytes
+        finally:
+            self._pool.terminate()
+            for reader in self.readers:
+                reader.close()
+
+    def version(self, span):
+        # type: (Any) -> str
+        """Return a checksum that changes with the values that a span has to contribute. Take it before reading them."""
+        selected = max(span.first, self.source.first), min(span.last, self.source.last)
+        return checksum([span.ids, span.files(), selected, self.target.policies[span.place].duration])
+
+    def times(self, span, margin=0):
+        # type: (Any, int) -> Tuple[int, int]
+        """Return the first and last selected timestamp that the target still accepts, and will for margin more seconds."""
+        duration = self.target.policies[span.place].duration
+        oldest = int(time.time() + margin) * BILLION - duration if duration else span.first
+        return max(span.first, self.source.first, oldest), min(span.last, self.source.last)
+
+    def served(self, readers, place, selections):
+        # type: (List[Reader], Any, List[Any]) -> List[Dict[bytes, Any]]
+        """Return the digests of each node, which are queried in parallel."""
+        return list(self._pool.map(lambda reader: reader.digests(place, selections), readers))

@@ -1,0 +1,165 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Sends requests to whichever data node accepts them, with failover and backoff."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+try:
+    from urllib.parse import urlencode
+except ImportError:  # Python 2.7
+    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SERVER = "an InfluxDB server"
+
+PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0)
+"""Seconds after a node was busy, or none was up; the last one from then on."""
+
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+REFUSAL = re.compile("partial write: |nil shard group|field type conflict")
+"""Errors that are about the points, although a data node may report them with status 500."""
+TOO_FEW = "partial write"
+"""What a data node says where some of them stored it (observed)."""
+FAILURES = "SHOW STATS FOR 'coordinator'"
+
+FULL = re.compile("no space left on device|disk quota exceeded|read-only file system")
+"""What is in the answer of a server that cannot write to its disk. Once there is room, it goes on to refuse points of the same shards
+until it is started again (observed)."""
+
+
+class Nodes(object):
+    """Servers that all take the same requests: the data nodes of a cluster, or one server. patience: seconds in which none of them takes a
+    request until that is a failure; first: the number of the one to begin with.
+    """
+
+    def __init__(self, servers, patience, clock, sleep, first=0):
+        # type: (List[Dict[str, Any]], float, Callable[[], float], Callable[[float], Any], int) -> None
+        self._kept = [Kept(server, SERVER) for server in servers]
+        self._at = first % len(servers)
+        self._patience = patience
+        self._clock = clock
+        self._sleep = sleep
+
+    @property
+    def url(self):
+        # type: () -> str
+        """That of the one which answered last."""
+        return self._kept[self._at].url
+
+    def query(self, text, database=""):
+        # type: (str, str) -> List[Row]
+        """The rows of the answer of the first one that answers."""
+        reply = self.send("GET", _question(text, database))
+        return _rows(self.url, text, reply)
+
+    def execute(self, text):
+        # type: (str) -> None
+        _rows(self.url, text, self.send("POST", "/query", to_bytes(urlencode({"q": to_bytes(text)})), FORM))
+
+    def failures(self):
+        # type: () -> Dict[str, int]
+        """How many writes of the others each data node did not store, by its URL. {} where one of them does not answer."""
+        found = {}
+        for node in self._kept:
+            try:
+                rows = _rows(node.url, FAILURES, node.send("GET", _question(FAILURES)))
+            except FleetError:
+                return {}
+            found[node.url] = sum(row.get("writeShardFail", 0) for row in rows)
+        return found
+
+    def turn(self):
+        # type: () -> None
+        """Begin with the next one from now on."""
+        self._at = (self._at + 1) % len(self._kept)
+
+    def send(self, method, path, data=None, headers=None):
+        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
+        """The answer of the first node that is up to it."""
+        deadline = self._clock() + self._patience
+        down, pauses = 0, 0
+        while True:
+            try:
+                return self._send(method, path, data, headers)
+            except FleetError as error:
+                reason = error.facts["reason"]
+                if reason not in ("unreachable", "busy"):
+                    raise
+                self.turn()
+                down += 1
+                if reason == "unreachable" and down < len(self._kept):
+                    continue
+                # Data nodes do a part of each other's work, so that the others of one that is busy get time too.
+                if self._clock() >= deadline:
+                    raise
+                self._sleep(PAUSES[min(pauses, len(PAUSES) - 1)])
+                down, pauses = 0, pauses + 1
+
+    def close(self):
+        # type: () -> None
+        for kept in self._kept:
+            kept.close()
+
+    def _send(self, method, path, data, headers):
+        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
+        node = self._kept[self._at]
+        reply = node.send(method, path, data, headers)
+        text = connection.error_text(reply.text)
+        if reply.code in (401, 403):
+            raise rejected(node.url, text)
+        # All else may pass, 404 too: a node may not know yet what was made on another one.
+        if reply.code not in (200, 204, 400, 413) and text != TOO_FEW and not REFUSAL.search(text) and not FULL.search(text):
+            raise FleetError(
+                "{0} answers {1}: {2}".format(node.url, reply.code, text),
+                "a server that takes requests",
+                "see its log, and run again: what is finished is not sent again",
+                reason="busy",
+            )
+        return reply
+
+
+def rejected(url, text):
+    # type: (str, str) -> FleetError
+    remedy = "set username and password to those of a user created WITH ALL PRIVILEGES"
+    return FleetError("{0} refuses the credentials: {1}".format(url, text), "an administrator", remedy, reason="credentials")
+
+
+def _question(text, database=""):
+    # type: (str, str) -> str
+    """A chunked response is not cut off at max-row-limit."""
+    return "/query?" + urlencode({"q": to_bytes(text), "db": to_bytes(database), "chunked": "true"})
+
+
+def _rows(url, text, reply):
+    # type: (str, str, Any) -> List[Row]
+    with connection.understood(url, to_native(text), SERVER, "check data_nodes"):
+        results = [result for found in documents([to_bytes(reply.text)]) for one in found for result in one.get("results") or [one]]
+        if not results:
+            raise ValueError("it is empty")
+        for result in results:
+            if "error" in result:
+                message = "{0} answers {1} to {2}".format(url, to_native(result["error"]), to_native(text))
+                raise FleetError(message, "an answer", "see its log", reason="server")
+        return [
+            Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
+            for result in results
+            for series in result.get("series", [])
+            for values in series.get("values", [])
+        ]

@@ -1,0 +1,146 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The data to migrate, found from a server's directories alone and divided into spans."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import hashlib
+import json
+import os
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
+
+try:
+    from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+FIRST_TIME, LAST_TIME = -(2**63) + 2, 2**63 - 2
+
+Place = collections.namedtuple("Place", ["database", "policy"])
+Extent = collections.namedtuple("Extent", ["first", "last", "id"])
+"""A shard and the timestamps that it covers, both inclusive."""
+
+
+def extent(start, end, number):
+    # type: (int, int, int) -> Extent
+    """The bounds of the earliest and the latest possible shard group can overflow in the metastore."""
+    return Extent(max(start, FIRST_TIME) if start < end else FIRST_TIME, min(end - 1, LAST_TIME), number)
+
+
+def intervals(extents):
+    # type: (Iterable[Extent]) -> Iterator[Tuple[int, int, List[int]]]
+    """Cut the time that shards cover at each of their bounds. Yield first, last and the ids of the covering shards."""
+    edges = sorted(edge for one in extents for edge in ((one.first, one.id), (one.last + 1, one.id)))
+    active = set()  # type: Set[int]
+    for (time, number), (following, _number) in zip(edges, edges[1:]):
+        active ^= {number}
+        if active and time < following:
+            yield time, following - 1, sorted(active)
+
+
+def checksum(value):
+    # type: (Any) -> str
+    return hashlib.sha256(to_bytes(json.dumps(value, sort_keys=True))).hexdigest()[:32]
+
+
+class Span(object):
+    """A time range of a retention policy: the unit of work. It is one shard, unless shards overlap or only the target has any."""
+
+    def __init__(self, dirs, place, first, last, ids):
+        # type: (Dict[str, str], Place, int, int, List[int]) -> None
+        self.dirs, self.place, self.first, self.last, self.ids = dirs, place, first, last, ids
+        self.paths = [os.path.join(local(place.database), local(place.policy), str(number)) for number in ids]
+        self.name = "/".join(place + ("+".join(map(str, ids)) or "-",))
+        self.key = checksum([place, first, last])
+        self.bytes = sum(one[1] for one in self.files())
+
+    def files(self):
+        # type: () -> List[Tuple[str, int, int]]
+        """Return name, size and modification time of the files with content. Every write and delete changes the result."""
+        found = []
+        for directory in [os.path.join(self.dirs[part], path) for path in self.paths for part in ("wal", "data")]:
+            for name in listed(directory):
+                is_storage = name.endswith((tsm_file.SUFFIX, tombstones.SUFFIX, wal.SUFFIX))
+                info = status(os.path.join(directory, name), True) if is_storage else None
+                if info and info.st_size:
+                    found.append((plain(name), info.st_size, int(info.st_mtime * 1000)))
+        return found
+
+
+class Source(object):
+    """The selected databases, their policies by place, and their spans in the order in which the shards were created."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        self.first = max(FIRST_TIME, parse_time(params["start"])) if params["start"] else FIRST_TIME
+        self.last = min(LAST_TIME, parse_time(params["end"])) if params["end"] else LAST_TIME
+        if self.first > self.last:
+            raise FleetError("start is later than end", remedy="correct them", reason="source")
+        self.dirs = {part: local(params[part + "_dir"]) for part in ("meta", "data", "wal")}
+        self._policy = params["retention_policy"]
+        stored = [one for one in metastore.load(os.path.join(self.dirs["meta"], "meta.db"))["databases"] if one["name"] != INTERNAL]
+        self.databases = {one["name"]: one for one in stored if not params["databases"] or one["name"] in params["databases"]}
+        policies = {Place(name, policy["name"]): policy for name, one in self.databases.items() for policy in one["retention_policies"]}
+        self.policies = {place: policy for place, policy in policies.items() if self.selects(place)}
+        if not self.policies:
+            raise FleetError(
+                "The server has none of the databases and retention policies to transfer",
+                "one of {0}".format(some([one["name"] for one in stored])),
+                "correct databases, retention_policy and meta_dir",
+                reason="source",
+            )
+        self.extents = {place: _extents(policy) for place, policy in self.policies.items()}
+        self._check_directories()
+        spans = [span for place, extents in self.extents.items() for span in self._spans(place, intervals(extents))]
+        self.spans = sorted(spans, key=lambda span: (span.ids, span.first))
+
+    def selects(self, place):
+        # type: (Place) -> bool
+        return place.database in self.databases and self._policy in (None, place.policy)
+
+    def gaps(self, place, others):
+        # type: (Place, List[Extent]) -> List[Span]
+        """Return empty spans for the time in which only the target has shards."""
+        both = self.extents.get(place, []) + [one._replace(id=-one.id) for one in others]
+        return self._spans(place, [(first, last, []) for first, last, ids in intervals(both) if ids[-1] < 0])
+
+    def _spans(self, place, ranges):
+        # type: (Place, Iterable[Tuple[int, int, List[int]]]) -> List[Span]
+        return [Span(self.dirs, place, first, last, ids) for first, last, ids in ranges if first <= self.last and last >= self.first]
+
+    def _check_directories(self):
+        # type: () -> None
+        """A wrong directory must not pass for a server without data."""
+        paths = [
+            os.path.join(self.dirs["data"], local(place.database), local(place.policy), str(one.id))
+            for place, extents in self.extents.items()
+            for one in extents
+        ]
+        files = sorted(plain(path) for path in paths if os.path.isfile(path))
+        if files:
+            found = "These shards are not in the format tsm1: {0}".format(some(files))
+            raise FleetError(found, remedy="convert them with influxdb_convert_shards", reason="source")
+        if paths and not any(os.path.isdir(path) for path in paths):
+            found = "None of the server's shards is in {0}".format(plain(self.dirs["data"]))
+            raise FleetError(found, remedy="correct data_dir", reason="source")
+        if paths and not os.path.isdir(self.dirs["wal"]):
+            raise FleetError("{0} is not a directory".format(plain(self.dirs["wal"])), remedy="correct wal_dir", reason="source")
+
+
+def _extents(policy):
+    # type: (Dict[str, Any]) -> List[Extent]
+    groups = [group for group in policy["shard_groups"] if group["deleted_ns"] is None]
+    return [extent(group["start_ns"], group["end_ns"], number) for group in groups for number in group["shards"]]

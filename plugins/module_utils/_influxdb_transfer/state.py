@@ -1,0 +1,86 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What transfers and comparisons remember between runs, in the directory "transfer" of the state directory."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import binascii
+import collections
+import os
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.digests import Digest
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Baseline = collections.namedtuple("Baseline", ["version", "times", "held_back", "digests", "deleted"])
+"""A span as it was last transferred. deleted: by measurement, the latest copied timestamp that the source no longer has."""
+
+
+class State(object):
+    """JSON documents by name. In check mode nothing is written."""
+
+    def __init__(self, params, check_mode):
+        # type: (Dict[str, Any], bool) -> None
+        self.directory = os.path.join(local(params["state_dir"]), "transfer")
+        self.unsent_dir = os.path.join(self.directory, "unsent")
+        self._target = params["data_nodes"]
+        self._check_mode = check_mode
+
+    def read(self, name):
+        # type: (str) -> Dict[str, Any]
+        return read_json(os.path.join(self.directory, name + ".json"))
+
+    def write(self, name, document, durable=False):
+        # type: (str, Dict[str, Any], bool) -> None
+        if not self._check_mode:
+            path = os.path.join(self.directory, name + ".json")
+            make_folder(os.path.dirname(path))
+            write_json(path, document, durable)
+
+    def is_cancelled(self):
+        # type: () -> bool
+        return not self._check_mode and bool(self.read("cancel"))
+
+    def finished(self):
+        # type: () -> Dict[str, Any]
+        """Return the spans that were transferred to this target, by key. Losing the entries only costs a comparison."""
+        found = self.read("finished")
+        return found.get("spans", {}) if found.get("target") == self._target else {}
+
+    def save_finished(self, spans):
+        # type: (Dict[str, Any]) -> None
+        self.write("finished", {"target": self._target, "spans": spans})
+
+    def baseline(self, span):
+        # type: (Any) -> Baseline
+        saved = self.read("sent/" + span.key)
+        if not saved:
+            return Baseline(None, None, 0, {}, {})
+        digests = {binascii.unhexlify(name): Digest(*one) for name, one in saved["digests"].items()}
+        deleted = {binascii.unhexlify(name): time for name, time in saved["deleted"].items()}
+        return Baseline(saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted)
+
+    def save_baseline(self, span, baseline):
+        # type: (Any, Baseline) -> None
+        self.write("sent/" + span.key, dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted)))
+
+    def unsent_file(self, span):
+        # type: (Any) -> str
+        return os.path.join(self.unsent_dir, span.key + ".jsonl")
+
+
+def _hex_keys(by_measurement):
+    # type: (Dict[bytes, Any]) -> Dict[str, Any]
+    """A measurement name need not be valid UTF-8."""
+    return {to_native(binascii.hexlify(name)): value for name, value in by_measurement.items()}

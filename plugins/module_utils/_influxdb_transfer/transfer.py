@@ -1,0 +1,215 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Sends the target the values that it lacks.
+
+A value that the target already has is replaced only if the target's measurement still has the digest of the previous transfer. That
+shows that no client has changed it there, so the difference is a correction on the source.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
+    digests,
+    job,
+    line_protocol,
+    narrowing,
+    unsent,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import Content
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.writer import Writer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+
+try:
+    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+OPTIONS = dict(
+    job.OPTIONS,
+    program={"type": "path", "default": "/usr/bin/influx_inspect"},
+    connections={"type": "int", "default": 4},
+    conflicts={"type": "str", "choices": ["keep", "overwrite"], "default": "keep"},
+)
+
+SHOWN = 5
+CHECKPOINT_INTERVAL = 30
+"""Seconds. A checkpoint lists all shards of the target, so one per span would take quadratic time."""
+HOUR = 3600 * BILLION
+YEAR_ONE = -62135596800 * BILLION
+"""Shard groups start at multiples of their duration, counted from this time."""
+
+
+class Transfer(job.Job):
+    NAME, RECORD, WRITES = "transfer", "record", True
+
+    @staticmethod
+    def results():
+        # type: () -> Dict[str, Any]
+        counts = ["stored_values", "expired_values", "refused_values", "conflicting_values"]
+        return dict(dict.fromkeys(counts, 0), refused=[], deleted=[], unread=[])
+
+    def __init__(self, params, state):
+        # type: (Dict[str, Any], Any) -> None
+        if params["connections"] < 1:
+            raise FleetError("connections is {0}".format(params["connections"]), "at least 1", reason="source")
+        super(Transfer, self).__init__(params, state)
+        self._overwrites = params["conflicts"] == "overwrite"
+        self._writer = None  # type: Any
+        self._expired = 0
+        self._unsaved = []  # type: List[Tuple[Any, Dict[str, Any]]]
+        self._saved_at = time.time()
+        self.plan(self.source.spans, [span for span in self.source.spans if self._is_due(span)])
+
+    def _is_due(self, span):
+        # type: (Any) -> bool
+        """A database that was dropped and created again has other shard ids."""
+        entry = self.finished.get(span.key)
+        if not entry or self._overwrites or (entry["unsent"] and unsent.ACCEPT not in self.accepted):
+            return True
+        return entry["version"] != self.version(span) or not set(entry["shards"]) <= set(self.target.shards(span))
+
+    def work(self):
+        # type: () -> None
+        if not self.state.read("began"):
+            self.state.write("began", {"time": int(time.time() * BILLION)}, durable=True)
+        self._restore_shard_duration()
+        self._writer = Writer(self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep)
+        try:
+            super(Transfer, self).work()
+        finally:
+            self._writer.close()
+            self._count()
+        self._checkpoint()
+
+    def process(self, span):
+        # type: (Any) -> None
+        version = self.version(span)
+        try:
+            with Content(span) as content, unsent.Unsent(span.place, self.state.unsent_file(span)) as left_out:
+                self._writer.begin(span.place, left_out.add)
+                try:
+                    baseline = self._transfer(span, content, left_out)
+                finally:
+                    self._writer.settle()
+        except (Damaged, QueryFailed) as error:
+            self.record["unread"].append("Shard {0}: {1}".format(span.name, error))
+            return
+        finally:
+            self._restore_shard_duration()
+        self.state.save_baseline(span, baseline._replace(version=version, held_back=left_out.held_back))
+        self.record["refused_values"] += left_out.count
+        for reason in left_out.reasons:
+            unsent.add_reason(self.record["refused"], reason)
+        self._count()
+        self._unsaved.append((span, {"version": version, "unsent": left_out.count}))
+        if time.time() - self._saved_at >= CHECKPOINT_INTERVAL:
+            self._checkpoint()
+
+    def _transfer(self, span, content, left_out):
+        # type: (Any, Content, unsent.Unsent) -> Baseline
+        first, last = self.times(span)
+        if first > max(span.first, self.source.first):
+            self._expired += content.count(max(span.first, self.source.first), min(first - 1, last))
+        if first > last:
+            return Baseline(None, (first, last), 0, {}, {})
+        readers = [reader for reader in self.readers if reader.is_up()] or self.readers
+        chunks = content.chunks(first, last, hold_back=left_out.add)
+        if not self.target.shards(span) and readers[0].is_empty(span.place, first, last):
+            self._use_shard_duration(span)
+            return Baseline(None, (first, last), 0, digests.of(self._send(chunk) for chunk in chunks), {})
+        stored = digests.of(chunks)
+        return Baseline(None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored))
+
+    def _send(self, chunk):
+        # type: (Any) -> Any
+        self._writer.add(chunk.series, chunk.field, chunk.times, line_protocol.literals(chunk.values))
+        return chunk
+
+    def _complete(self, span, content, readers, times, stored):
+        # type: (Any, Content, List[Any], Tuple[int, int], Dict[bytes, Any]) -> Dict[bytes, int]
+        """Send what any node lacks. Return Baseline.deleted."""
+        previous = self.state.baseline(span)
+        served = self.served(readers, span.place, [(name,) + times for name in sorted(set(stored) | set(previous.digests))])
+        sizes = narrowing.unequal(stored, served)
+        absent = {name for name in sizes if all(node[name] == digests.EMPTY for node in served)}
+        for chunk in content.chunks(times[0], times[1], absent) if absent else ():
+            self._send(chunk)
+        sizes = {name: size for name, size in sizes.items() if name not in absent}
+        untouched, deleted = self._untouched(span, readers, previous, sizes), dict(previous.deleted)
+        for measurement, value, _is_refused, literals in narrowing.mismatches(content, readers, span.place, times, sizes):
+            is_copy = measurement in untouched and previous.times[0] <= value.time <= previous.digests[measurement].last
+            if value.literal is None:
+                if is_copy:
+                    deleted[measurement] = max(value.time, deleted.get(measurement, value.time))
+            elif is_copy or self._overwrites or set(literals) <= {None, value.literal}:
+                self._writer.add(value.series, value.field, [value.time], [value.literal])
+            else:
+                self.record["conflicting_values"] += 1
+        if deleted != previous.deleted:
+            self.record["deleted"].append(span.name)
+        return deleted
+
+    def _untouched(self, span, readers, previous, names):
+        # type: (Any, List[Any], Baseline, Iterable[bytes]) -> Set[bytes]
+        """Return the measurements that hold exactly what was last transferred, apart from later timestamps."""
+        known = sorted(name for name in names if name in previous.digests)
+        served = self.served(readers, span.place, [(name, previous.times[0], previous.digests[name].last) for name in known])
+        return {name for name in known if all(node[name] == previous.digests[name] for node in served)}
+
+    def _use_shard_duration(self, span):
+        # type: (Any) -> None
+        """Give a shard from before an increase of the shard duration its own bounds, because field types are per shard."""
+        length, current = span.last + 1 - span.first, self.target.policies[span.place].shard_duration
+        is_as_on_source = current == self.source.policies[span.place]["shard_group_duration_ns"]
+        if is_as_on_source and HOUR <= length < current and (span.first - YEAR_ONE) % length == 0:
+            self.state.write("altered", {"place": span.place, "duration": current}, durable=True)
+            self.target.set_shard_duration(span.place, length)
+
+    def _restore_shard_duration(self):
+        # type: () -> None
+        altered = self.state.read("altered")
+        if altered:
+            place = Place(*altered["place"])
+            if place in self.target.policies:
+                self.target.set_shard_duration(place, altered["duration"])
+            self.state.write("altered", {}, durable=True)
+
+    def _count(self):
+        # type: () -> None
+        self.record.update(stored_values=self._writer.stored, expired_values=self._expired + self._writer.expired)
+
+    def _checkpoint(self):
+        # type: () -> None
+        if self._unsaved:
+            self.target.list_shards()
+            self.finished.update((span.key, dict(entry, shards=self.target.shards(span))) for span, entry in self._unsaved)
+            self.state.save_finished(self.finished)
+        self._unsaved, self._saved_at = [], time.time()
+
+    def conclude(self):
+        # type: () -> None
+        if self.record["unread"] and ACCEPT_PARTIAL not in self.accepted:
+            remedy = "fix the cause and run again, or accept {0} to continue without the rest of these shards".format(ACCEPT_PARTIAL)
+            raise FleetError(" ".join(self.record["unread"][:SHOWN]), remedy=remedy, reason="unread")
+        if self.record["refused_values"] and unsent.ACCEPT not in self.accepted:
+            reasons = some(["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]], SHOWN)
+            raise FleetError(
+                "{0} values were not transferred and are saved in {1}: {2}".format(
+                    self.record["refused_values"], plain(self.state.unsent_dir), reasons
+                ),
+                remedy="remove the cause and run again, or add {0} to fleet_accept to continue without them".format(unsent.ACCEPT),
+                reason="refused",
+            )

@@ -1,0 +1,263 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Writes values to a server or cluster over several connections, until each is stored, expired or reported as refused."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+import threading
+import zlib
+
+try:
+    from queue import Queue
+    from urllib.parse import urlencode
+except ImportError:  # Python 2.7
+    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
+
+    from Queue import Queue  # type: ignore[import-not-found, no-redef]
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Value
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import FULL, TOO_FEW, Nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+
+try:
+    from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+BATCH_BYTES, BATCH_VALUES = 1 << 19, 20000
+PARTIAL = "partial write: "
+DROPPED = re.compile(r" dropped=(\d+)$")
+CONFLICT = re.compile(b'field "(.*)" on measurement "(.*)" is type')
+EXPIRED = "points beyond retention policy"
+RELAYED = "error code "
+"""Precedes an error that a data node reports for another one."""
+
+ALL, ONE = "all", "one"
+"""How many owners of a shard have to store a write. Where not all of them do in time, hinted handoff brings it to the others later. So the
+slowest one sets the pace, as with influx -import, until one is down."""
+LENIENT = 300.0
+"""Seconds until all of them are asked for again. One that hangs costs each request of that kind the write-timeout of the data nodes."""
+
+
+class Batch(object):
+    """The content of one request. Consecutive fields of a series with the same timestamps share their lines."""
+
+    def __init__(self):
+        # type: () -> None
+        self.count = self.size = 0
+        self._tables = []  # type: List[Any]
+
+    def continues(self, series, times):
+        # type: (bytes, Sequence[int]) -> bool
+        return bool(self._tables) and self._tables[-1][:2] == (series, times)
+
+    def add(self, series, field, times, literals, shares):
+        # type: (bytes, bytes, Sequence[int], List[bytes], bool) -> None
+        if not shares:
+            self._tables.append((series, times, []))
+            self.size += (len(series) + 21) * len(times)
+        self._tables[-1][2].append((field, literals))
+        self.size += (len(field) + 2) * len(times) + sum(map(len, literals))
+        self.count += len(times)
+
+    def text(self):
+        # type: () -> bytes
+        return b"".join(line_protocol.lines(*table) for table in self._tables)
+
+    def values(self):
+        # type: () -> List[Value]
+        return [
+            Value(series, field, *point)
+            for series, times, fields in self._tables
+            for field, column in fields
+            for point in zip(times, column)
+        ]
+
+
+class Writer(object):
+    """Call begin(), add() and settle() for each span. stored and expired count values."""
+
+    def __init__(self, servers, connections, patience, clock, sleep):
+        # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any]) -> None
+        self.stored = self.expired = 0
+        self._place = None  # type: Any
+        self._on_refusal = None  # type: Any
+        self._batch = Batch()
+        self._was_plain = True
+        self._clock = clock
+        self._lenient_until = clock()
+        self._problem = None  # type: Optional[Exception]
+        self._counting = threading.Lock()
+        self._jobs = Queue(1)  # type: Any
+        self._threads = []
+        every = [Nodes(servers, patience, clock, sleep, number) for number in range(connections)]
+        self._failures = every[0].failures()
+        for nodes in every:
+            self._threads.append(threading.Thread(target=self._work, args=(nodes,)))
+            self._threads[-1].daemon = True
+            self._threads[-1].start()
+
+    def begin(self, place, on_refusal):
+        # type: (Any, Callable[[str, List[Value]], None]) -> None
+        """on_refusal(reason, values) is called from the writer's threads."""
+        self._place, self._on_refusal = place, on_refusal
+
+    def add(self, series, field, times, literals):
+        # type: (bytes, bytes, Sequence[int], List[bytes]) -> None
+        if line_protocol.is_plain(series + b" " + field):
+            shares = self._was_plain and self._batch.continues(series, times)
+            self._append(series, field, times, literals, shares and self._batch.size < 2 * BATCH_BYTES)
+            self._was_plain = True
+            return
+        self._was_plain = False
+        for time, literal in zip(times, literals):
+            is_open_ended = line_protocol.line_end(line_protocol.line(Value(series, field, time, literal))) is None
+            if is_open_ended:
+                self._submit()
+            self._append(series, field, [time], [literal], False)
+            if is_open_ended:
+                self._submit()
+
+    def settle(self):
+        # type: () -> None
+        """Wait until every value is stored or refused."""
+        self._submit()
+        self._jobs.join()
+        self._raise()
+
+    def close(self):
+        # type: () -> None
+        for _thread in self._threads:
+            self._jobs.put(None)
+        for thread in self._threads:
+            thread.join()
+
+    def _raise(self):
+        # type: () -> None
+        if self._problem:
+            raise self._problem
+
+    def _append(self, series, field, times, literals, shares):
+        # type: (bytes, bytes, Sequence[int], List[bytes], bool) -> None
+        if not shares and (self._batch.size >= BATCH_BYTES or self._batch.count >= BATCH_VALUES):
+            self._submit()
+            self._raise()
+        self._batch.add(series, field, times, literals, shares)
+
+    def _submit(self):
+        # type: () -> None
+        if self._batch.count:
+            self._jobs.put(self._batch)
+            self._batch = Batch()
+
+    def _work(self, nodes):
+        # type: (Nodes) -> None
+        for batch in iter(self._jobs.get, None):
+            try:
+                if not self._problem and self._post(nodes, batch.text(), batch.count):
+                    self._isolate(nodes, batch.values())
+            except Exception as error:
+                self._problem = error
+            finally:
+                self._jobs.task_done()
+        nodes.close()
+
+    def _isolate(self, nodes, values):
+        # type: (Nodes, List[Value]) -> None
+        """Resend values one per line, in ever smaller requests, until each request is stored or refused as a whole.
+
+        A server drops a whole line for one field, and reports only the first shard that refuses (coordinator/points_writer.go).
+        """
+        error = self._post(nodes, b"".join(map(line_protocol.line, values)), len(values))
+        if not error:
+            return
+        found = DROPPED.search(error)
+        dropped = int(found.group(1)) if found else 0
+        reason = DROPPED.sub("", error.rpartition(PARTIAL)[2])
+        if len(values) not in (1, dropped):
+            for part in split(values, error, dropped):
+                self._isolate(nodes, part)
+        elif reason == EXPIRED:
+            with self._counting:
+                self.expired += len(values)
+        else:
+            self._on_refusal(reason, values)
+
+    def _post(self, nodes, lines, count):
+        # type: (Nodes, bytes, int) -> str
+        """Return why the target did not store all values, or ""."""
+        level = ONE if self._clock() < self._lenient_until else ALL
+        request = ("POST", _path(self._place, level), _compressed(lines), {"Content-Encoding": "gzip"})
+        reply = nodes.send(*request)
+        text = connection.error_text(reply.text)
+        if reply.code == 204:
+            with self._counting:
+                self.stored += count
+            return ""
+        if FULL.search(text):
+            raise _full(self._failing(nodes) if RELAYED in text else [nodes.url], text)
+        if text == TOO_FEW and level == ALL:
+            # A data node counts what it did not store for another one, and nothing of what it was asked for itself.
+            nodes.turn()
+            nodes.send(*request)
+            failing = self._failing(nodes)
+            if failing:
+                raise _full(failing, text)
+            self._lenient_until = self._clock() + LENIENT
+            return self._post(nodes, lines, count)
+        return text or "HTTP status {0}".format(reply.code)
+
+    def _failing(self, nodes):
+        # type: (Nodes) -> List[str]
+        """The data nodes that did not store what another one sent them, since the last look."""
+        found, before = nodes.failures(), self._failures
+        self._failures = dict(before, **found)
+        return sorted(url for url, count in found.items() if count > before.get(url, count))
+
+
+def split(values, error, dropped):
+    # type: (List[Value], str, int) -> Tuple[List[Value], List[Value]]
+    """Separate the values that an error seems to be about from the others, or else return two halves."""
+    conflict = CONFLICT.search(to_bytes(error))
+    if conflict:
+        named = {value for value in values if (value.field, keys.parse_series(value.series)[0]) == conflict.groups()}
+        values, dropped = sorted(values, key=lambda value: value not in named), len(named)
+    elif "retention policy" in error:
+        values = sorted(values, key=lambda value: value.time)
+    at = dropped if 0 < dropped < len(values) else len(values) // 2
+    return values[:at], values[at:]
+
+
+def _full(failing, text):
+    # type: (List[str], str) -> FleetError
+    """failing: the URLs of those data nodes, as far as they are known; text: what was answered."""
+    return FleetError(
+        "{0} does not store what it is sent: {1}".format(some(failing) or "A data node", text),
+        "room on the disk of every data node",
+        "make room there, restart its service, which refuses a part otherwise, and run again: what is finished is not sent again. "
+        "If its disk has room, see its log",
+        reason="full",
+    )
+
+
+def _path(place, level):
+    # type: (Any, str) -> str
+    names = [("db", to_bytes(place.database)), ("rp", to_bytes(place.policy))]
+    return "/write?" + urlencode(names + [("precision", "ns"), ("consistency", level)])
+
+
+def _compressed(lines):
+    # type: (bytes) -> bytes
+    """As gzip, with little effort: more costs the node more than it spares the network."""
+    packer = zlib.compressobj(1, zlib.DEFLATED, 16 + zlib.MAX_WBITS)
+    return packer.compress(lines) + packer.flush()

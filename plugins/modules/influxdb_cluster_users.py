@@ -1,0 +1,76 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_cluster_users
+short_description: Copy the users of an InfluxDB server into InfluxDB Cluster with their password hashes
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Runs on the node of the server and reads its F(meta.db). The hashes go directly to the leading meta node and are never returned.
+  - Creates the users that the cluster lacks. Existing users keep their passwords. M(dbfleet.upgrade.influxdb_metadata) adds the grants.
+  - Uses an internal call of InfluxDB Cluster. On InfluxDB Enterprise it does nothing and returns RV(supported=false).
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_cluster
+attributes:
+  check_mode:
+    support: full
+    description: Reports the users that would be created.
+options:
+  meta_dir:
+    description: Directory of the server's F(meta.db).
+    type: path
+    default: /var/lib/influxdb/meta
+  users:
+    description: The users to copy. By default, all.
+    type: list
+    elements: str
+"""
+
+EXAMPLES = r"""
+- name: Copy all users with their passwords
+  dbfleet.upgrade.influxdb_cluster_users:
+    meta_nodes:
+      - host: meta1.example.com
+      - host: meta2.example.com
+      - host: meta3.example.com
+  become: true
+"""
+
+RETURN = r"""
+supported:
+  description: Whether the cluster accepts password hashes.
+  returned: success
+  type: bool
+created:
+  description: The users that were created.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import copy_users
+
+SPEC = spec(meta_dir=FOLDERS["meta_dir"], users={"type": "list", "elements": "str"})
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(supports_check_mode=True, **SPEC)
+    run(module, lambda: copy_users(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()
