@@ -39,13 +39,11 @@ _value:
 FUNCTIONS = {
     "_influxdb_enterprise.moving": (
         "addresses",
-        "compared_with",
         "data_nodes",
-        "differences",
         "hosts_of",
         "speaks_https",
     ),
-    "_influxdb_enterprise.rebalancing": ("meta_nodes", "outcome", "planned", "room"),
+    "_influxdb_enterprise.rebalancing": ("comparison", "meta_nodes", "outcome", "planned", "room"),
 }
 
 

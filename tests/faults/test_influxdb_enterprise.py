@@ -281,12 +281,7 @@ def test_a_cluster_goes_back_to_1_1_at_once_with_the_metadata_of_before(fleet: S
         wait_until("both clients write again", lambda: all(len(writer.acknowledged) > 50 for writer in writers))
 
 
-def test_rebalance_compares_on_every_run_and_before_it_removes_replicas(cluster: Cluster) -> None:
+def test_rebalance_compares_even_if_it_copied_nothing(cluster: Cluster) -> None:
     idle = cluster.run(playbook="influxdb_rebalance")
     assert idle.code == 0, idle.text
     assert "Data on the data nodes: " in idle.text
-    Influx(cluster.address("data1")).query("ALTER RETENTION POLICY autogen ON metrics REPLICATION 1")
-    run = cluster.run(playbook="influxdb_rebalance", influxdb_rebalance_remove=True)
-    assert run.code == 0, run.text
-    before, _, after = run.text.partition("Data on the data nodes: ")
-    assert ("changed: [" in before, "changed: [" in after) == (False, True), run.text

@@ -10,8 +10,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.moving import members_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import amount, size
 
 Facts = Mapping[str, Any]
@@ -60,6 +62,18 @@ def _line(step: Facts) -> str:
     what = f"shard {step['shard']} of {step['database']}.{step['retention_policy']}, from {step['start'][:10]}, {size(step['bytes'])}"
     where = f"{step['source']} to {step['destination']}" if step["destination"] else step["source"]
     return f"{step['action']} {what}: {where}"
+
+
+def comparison(baseline: Facts, results: Sequence[Facts]) -> dict[str, Any]:
+    """Merge the results of influxdb_fingerprint for all data nodes into one comparison record."""
+    records = [(result["item"]["host"], query_record(baseline, result)) for result in results]
+    return {
+        **max(
+            (record for _host, record in records), key=lambda record: (bool(record["differences"]), bool(gaps(record)))
+        ),
+        "differences": [f"{host}: {one}" for host, record in records for one in record["differences"]],
+        "skipped": [f"{host}: {gap}" for host, record in records for gap in gaps(record)],
+    }
 
 
 def outcome(result: Facts) -> list[str]:

@@ -20,7 +20,7 @@ def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[s
         totals["values"] -= result["expired_values"]
     record = {
         "level": before["level"],
-        "method": "query",
+        "method": "counts" if totals.get("values") and not result.get("verified_values") else "query",
         "before": totals,
         "after": result["fingerprint"]["totals"],
         "differences": result["differences"],

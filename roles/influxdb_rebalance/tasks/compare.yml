@@ -35,21 +35,18 @@
         label: "{{ item.host }}"
       register: __influxdb_rebalance_back
 
-- name: Fail unless all hold the same
-  ansible.builtin.fail:
-    msg: >-
-      Some data nodes hold fewer points than others: {{ __influxdb_rebalance_differences[:3] | join('; ') }}.
-      What to do: run again when all members are up; where it stays so, remove the copy that lacks something with influxdb_cluster_shard
-      (state absent), and run again, which copies it anew.
-  when: __influxdb_rebalance_differences | length > 0
-  vars:
-    __influxdb_rebalance_differences: "{{ (__influxdb_rebalance_others.results + __influxdb_rebalance_back.results)
-      | dbfleet.upgrade.influxdb_rebalance('differences') }}"
-
 - name: Record the comparison
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ __influxdb_rebalance_first.fingerprint
-      | dbfleet.upgrade.influxdb_rebalance('compared_with', __influxdb_rebalance_others.results + __influxdb_rebalance_back.results) }}"
+      | dbfleet.upgrade.influxdb_rebalance('comparison', __influxdb_rebalance_others.results + __influxdb_rebalance_back.results) }}"
+
+- name: Fail unless all hold the same
+  ansible.builtin.fail:
+    msg: >-
+      Some data nodes hold fewer points than others: {{ fleet_fingerprint.differences[:3] | join('; ') }}.
+      What to do: run again when all members are up; where it stays so, remove the copy that lacks something with influxdb_cluster_shard
+      (state absent), and run again, which copies it anew.
+  when: fleet_fingerprint.differences | length > 0
 
 - name: Require a complete comparison
   ansible.builtin.fail:

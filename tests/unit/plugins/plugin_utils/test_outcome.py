@@ -13,6 +13,7 @@ import jsonschema
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _engine
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import (
     failure,
     node_objection,
@@ -128,3 +129,10 @@ def test_pages_show_the_comparison_and_the_snapshot_space(render):
     text = render(report_of(host(record, backup={"snapshot": {"path": "/s/1", "mode": "link", "bytes": 2000}})))
     for expected in ("155 of 156 shards", "method: snapshot", "dropped &lt;b&gt;", "up to 2.0 kB", "up to 3.0 kB on a"):
         assert expected in text
+
+
+@pytest.mark.parametrize(("verified", "claim"), [(0, "values themselves were not compared"), (9, "holds everything")])
+def test_query_that_only_counted_does_not_read_as_values_compared(verified, claim):
+    before = {"level": "points", "totals": {"databases": 1, "values": 9}}
+    result = {"fingerprint": before, "differences": [], "difference_count": 0, "additions": []}
+    assert claim in report_of(host(query_record(before, {**result, "verified_values": verified})))["verdict"]

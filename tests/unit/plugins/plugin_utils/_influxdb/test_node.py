@@ -491,7 +491,8 @@ def test_the_comparison_says_how_much_was_compared(level: str, changes: dict[str
     before = {"level": level, "totals": {"values": 9, "series": 3, "databases": 1}}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": [], **changes}
     record = influxdb_node.compared(before, result)
-    assert (record["sentence"], record["method"], record["skipped"]) == (sentence, "query", changes.get("skipped", []))
+    assert (record["sentence"], record["skipped"]) == (sentence, changes.get("skipped", []))
+    assert record["method"] == ("query" if changes.get("verified_values") else "counts")
     assert len(record["differences"]) == result["difference_count"]
 
 

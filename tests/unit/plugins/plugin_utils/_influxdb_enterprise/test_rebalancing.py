@@ -99,3 +99,12 @@ def test_the_end_says_what_is_left() -> None:
 def test_differences_name_the_data_node() -> None:
     results = [{"item": {"host": "data1"}, "differences": ["5 values"]}, {"item": {"host": "data2"}, "differences": []}]
     assert moving.differences(results) == ["data1: 5 values"]
+
+
+def test_comparison_has_the_differences_and_gaps_of_every_data_node():
+    baseline = {"level": "points", "totals": {"databases": 1, "values": 9}}
+    same = {"item": {"host": "a"}, "fingerprint": baseline, "differences": [], "difference_count": 0, "additions": []}
+    partial = {**same, "item": {"host": "b"}, "skipped": ["week 3"]}
+    lacking = {**same, "item": {"host": "c"}, "differences": ["cpu is gone"], "difference_count": 1}
+    record = rebalancing.comparison(baseline, [same, partial, lacking])
+    assert (record["differences"], record["skipped"]) == (["c: cpu is gone"], ["b: week 3"])
