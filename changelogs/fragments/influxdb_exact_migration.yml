@@ -8,3 +8,5 @@ bugfixes:
   - influxdb_transfer - keep values that clients changed in the target, and do not copy data that was deleted in the WAL.
   - influxdb_transfer - handle double backslashes and line breaks in names, changed shard durations, the earliest timestamp and ``max-row-limit``.
   - influxdb_metadata - do not give a default retention policy to a database that has none.
+  - influxdb_to_enterprise - compare every value instead of counts and samples, and leave out data that is older than its retention policy.
+  - influxdb_to_enterprise - do not stop a server whose point counters rise, and copy and compare once more after the stop.

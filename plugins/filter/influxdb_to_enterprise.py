@@ -38,15 +38,17 @@ _value:
 
 FUNCTIONS = {
     "_influxdb_enterprise.moving": (
+        "added",
         "addresses",
         "against_the_move",
-        "compared_with",
+        "comparison_failure",
         "databases",
         "hosts_of",
         "missing_writers",
         "moving",
         "sent",
         "to_note",
+        "with_metadata",
         "writers",
     ),
 }

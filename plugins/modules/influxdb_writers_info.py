@@ -81,6 +81,14 @@ inputs:
   returned: success
   type: dict
   sample: {udp: 120}
+http_points:
+  description: Number of points that arrived over HTTP during the watch, including those of clients that the server does not list.
+  returned: success
+  type: int
+total_points:
+  description: Number of points from all clients since the servers started. Two results reveal writes between their watches.
+  returned: success
+  type: int
 reason:
   description: Why a server could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure

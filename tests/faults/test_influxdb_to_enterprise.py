@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar
@@ -12,8 +13,11 @@ import pytest
 from conftest import Fleet, Run, task
 from test_resume import kill_at
 
+from dbfleet_lab import production
 from dbfleet_lab.clients import Writer
 from dbfleet_lab.influx import Influx
+from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.shell import LabError
 
 ADMIN = ("admin", "lab-admin-pw")
 PASSWORDS = {"influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader", "writer", "we ird"), "of-the-test")}
@@ -89,13 +93,30 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
     [
         task("influxdb_to_enterprise", "Write down on the server which databases of the cluster are its own"),
         "transfer: ",
-        task("influxdb_to_enterprise", "Count the same on each data node"),
+        task("influxdb_to_enterprise", "Compare every value with each data node"),
     ],
 )
 def test_a_killed_controller(server: Server, words: str) -> None:
     kill_at(server.move(influxdb_to_enterprise_finish=True), words)
     assert server.state().split() == ["active", "enabled"]
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
+
+
+def test_a_run_killed_after_the_stop_resumes_and_restarts_the_server_on_a_difference(server: Server) -> None:
+    """The last run also has to copy a point that was written after the previous comparison."""
+    old, new = Influx(server.address("old1"), ADMIN), server.data_nodes()[0]
+    old.write("metrics", "autogen", ['orders state="open" 1'])
+    stopped = task("influxdb_to_enterprise", "Read the final metadata of the stopped server")
+    kill_at(server.move(influxdb_to_enterprise_finish=True), stopped)
+    assert server.state().split() == ["inactive", "enabled"]
+    new.write("metrics", "autogen", ['orders state="paid" 1'])
+    failed = server.move(influxdb_to_enterprise_finish=True).wait()
+    assert "the server was started again" in failed.nodes["old1"]["reason"], failed.text
+    assert server.state().split() == ["active", "enabled"]
+    old.wait()
+    old.write("metrics", "autogen", ['orders state="late" 2'])
+    finished(server, server.move(influxdb_to_enterprise_finish=True, fleet_accept=["values-different"]).wait())
+    assert [row[1] for row in new.query("SELECT state FROM metrics..orders")[0]["values"]] == ["paid", "late"]
 
 
 def test_a_database_of_the_same_name_is_not_touched_unasked(server: Server) -> None:
@@ -157,3 +178,34 @@ def test_partial_comparison_stops_the_source_only_if_accepted(server: Server) ->
     assert accepted.code == 0, accepted.text
     assert "only partly compared, which was accepted" in accepted.report["verdict"]
     assert server.state().split() == ["inactive", "disabled"]
+
+
+ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; systemctl restart influxdb"
+
+
+@pytest.mark.skipif(not os.environ.get("DBFLEET_LAB_PACKAGES"), reason="needs real packages of InfluxDB Cluster")
+def test_production_data_with_authentication_and_a_client_that_switches(fleet: Callable[..., Any]) -> None:
+    """No user's password is given, and that of the cluster's administrator is also the name of a database."""
+    root = ("root", production.TELEMETRY)
+    login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}
+    options = ("--version", "1.8.10", "--auth", "--prefix", "old", "--data", "none")
+    server = fleet(*options, kind=Server, **login)
+    server.cluster = fleet(
+        "--product", "influxdb-data", "--nodes", "2", "--version", "1.2.0", "--data", "none", kind=Cluster
+    )
+    server.data_nodes()[0].query(f"CREATE USER root WITH PASSWORD '{root[1]}' WITH ALL PRIVILEGES")
+    for node in ("data1", "data2"):
+        server.cluster.sh(node, ENABLE_AUTH)
+    old = Influx(server.address("old1"), ADMIN)
+    flush = "influxd backup -database telemetry -since 2200-01-01T00:00:00Z $(mktemp -d)"
+    model = production.load(old, os.environ.get("DBFLEET_SIZE", "tiny"), flush=lambda: server.sh("old1", flush))
+    with Clients(old, model, ("write", "overwrite", "backfill")):
+        first = server.move(influxdb_to_enterprise_passwords={}).wait()
+    assert (first.code, first.statuses()) == (0, {"old1": "waiting"}), first.text
+    new = [Influx(node.address, ADMIN) for node in server.data_nodes()]
+    with Clients(Influx(new[0].address, ("telegraf", production.USERS["telegraf"])), model, ("write",)) as client:
+        finished(server, server.move(influxdb_to_enterprise_passwords={}, influxdb_to_enterprise_finish=True).wait())
+    assert client.acknowledged["write"] > 10
+    assert [production.differences(node, model) for node in new] == [[], []]
+    with pytest.raises(LabError, match="authorization failed"):
+        Influx(new[0].address, (ADMIN[0], "wrong")).query("SHOW USERS")

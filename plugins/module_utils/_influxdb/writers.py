@@ -22,7 +22,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 INPUTS = ("collectd", "graphite", "opentsdb", "udp")
 """The services that take points by another protocol (influxdata/influxdb v1.8.10 services/)."""
-QUESTION = u"; ".join(u"SHOW STATS FOR '{0}'".format(name) for name in INPUTS)
+HTTP = "httpd"
+QUESTION = u"; ".join(u"SHOW STATS FOR '{0}'".format(name) for name in INPUTS + (HTTP,))
 """Answered with no row for a service that is off."""
 
 
@@ -39,32 +40,37 @@ def read_writers(params, connect):
         pool.terminate()
     writers = {}  # type: Dict[Tuple[str, str], int]
     inputs = {}  # type: Dict[str, int]
-    for writes, points in looks:
+    for writes, points, _total in looks:
         for name in writes:
             writer = address_and_user(name)
             writers[writer] = writers.get(writer, 0) + writes[name]
         for name in points:
             inputs[name] = inputs.get(name, 0) + points[name]
+    http_points = inputs.pop(HTTP, 0)
     return {
+        "http_points": http_points,
+        "total_points": sum(look[2] for look in looks),
         "writers": [{"address": who[0], "user": who[1] or None, "writes": writers[who]} for who in sorted(writers)],
         "inputs": inputs,
     }
 
 
 def _look(client, seconds):
-    # type: (Any, int) -> Tuple[Dict[str, int], Dict[str, int]]
-    """Writes by client, and points by input, of one server in that time. A server that was started meanwhile counts from 0."""
+    # type: (Any, int) -> Tuple[Dict[str, int], Dict[str, int], int]
+    """Return a server's writes by client and points by input in that time, and all points since its start."""
     before = _points(client)
     writes = client.writes(seconds)
     after = _points(client)
-    return writes, {name: max(0, after[name] - before.get(name, 0)) for name in after}
+    return writes, {name: max(0, after[name] - before.get(name, 0)) for name in after}, sum(after.values())
 
 
 def _points(client):
     # type: (Any) -> Dict[str, int]
     points = {}  # type: Dict[str, int]
     for row in client.query(QUESTION):
-        points[row["_name"]] = points.get(row["_name"], 0) + row["pointsTx"]
+        # After a failed write, some of its points may be stored.
+        counters = ("pointsWrittenOK", "pointsWrittenFail") if row["_name"] == HTTP else ("pointsTx",)
+        points[row["_name"]] = points.get(row["_name"], 0) + sum(row[name] for name in counters)
     return points
 
 

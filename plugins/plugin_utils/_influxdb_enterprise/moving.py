@@ -12,8 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import compared
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA, host_of, member_in
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
@@ -22,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 Facts = Mapping[str, Any]
 Finding = dict[str, str]
 
+UNLISTED = "clients that only the server's point counters show"
 MOST_COPIES = 3
 """More copies of each point than these make writes slower, and are seldom wanted."""
 
@@ -117,12 +117,31 @@ def moving(
         "api": dict(api),
         "error": None if node["server"] else node["config_error"] or node["api"]["message"],
         "note": read_note(note),
+        "stopped": bool(read_note(note).get("stopping")) and not node["server"] and not node["config_error"],
         "metadata": chosen(server["metadata"], wishes["databases"]),
         "release": release_of(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
         "ssl": speaks_https(cluster),
         "copies": int(wishes["replication"]) or min(MOST_COPIES, len(data)),
     }
+
+
+def with_metadata(move: Facts, metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
+    """Return the move of a stopped server, with the metadata from its files."""
+    return {**move, "error": None, "metadata": chosen(metadata, patterns)}
+
+
+def added(move: Facts, metadata: Facts, patterns: Sequence[str]) -> list[str]:
+    """Return the selected databases, users and continuous queries that the server did not have when the run began."""
+
+    def names(found: Facts) -> set[str]:
+        return {
+            *(f"database {one['name']}" for one in found["databases"]),
+            *(f"user {one['name']}" for one in found["users"]),
+            *(f"continuous query {query['name']}" for one in found["databases"] for query in one["continuous_queries"]),
+        }
+
+    return sorted(names(chosen(metadata, patterns)) - names(move["metadata"]))
 
 
 def databases(move: Facts) -> list[str]:
@@ -136,13 +155,14 @@ def to_note(move: Facts, trial: Facts) -> dict[str, Any]:
     trial is the result of influxdb_metadata in check mode.
     """
     new = [name for name in databases(move) if name not in trial["databases"]]
-    return {"made": sorted({*move["note"].get("made", ()), *new})}
+    return {**move["note"], "made": sorted({*move["note"].get("made", ()), *new})}
 
 
-def against_the_move(move: Facts, cluster: Facts, trial: Facts) -> list[Finding]:
+def against_the_move(move: Facts, cluster: Facts, trial: Facts, users: Facts | None = None) -> list[Finding]:
     """Return every finding about a server whose data is to move.
 
-    cluster is the result of influxdb_cluster_info, trial that of influxdb_metadata in check mode, each failed or not.
+    cluster is the result of influxdb_cluster_info, trial that of influxdb_metadata and users that of influxdb_cluster_users in
+    check mode, each failed or not.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
@@ -155,7 +175,7 @@ def against_the_move(move: Facts, cluster: Facts, trial: Facts) -> list[Finding]
         found.append(finding("cluster-mixed", "error", message, "bring all of them to one release first"))
     if "made" not in trial:
         return [*found, refused("cluster-unchecked", trial)]
-    return [*found, *_of_databases(move, trial), *_of_rest(move, trial)]
+    return [*found, *_of_databases(move, trial), *_of_users(trial, users or {}), *_of_rest(move, trial)]
 
 
 def _of_databases(move: Facts, trial: Facts) -> list[Finding]:
@@ -170,13 +190,23 @@ def _of_databases(move: Facts, trial: Facts) -> list[Finding]:
     return [finding("database-exists", "blocker", message, remedy)]
 
 
+def _of_users(trial: Facts, users: Facts) -> list[Finding]:
+    missing = [name for name in trial["without_password"] if name not in users.get("created", ())]
+    if not missing:
+        return []
+    why = str(users.get("msg") or "the cluster does not accept them").partition(". Expected:")[0]
+    message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {why}"
+    remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
+    return [finding("password-missing", "blocker", message, remedy)]
+
+
 def _of_rest(move: Facts, trial: Facts) -> list[Finding]:
-    """Return the findings about users and subscriptions, and what is there already and differs."""
+    """Return the findings about dropped databases and subscriptions, and what is there already and differs."""
     found = []
-    if trial["without_password"]:
-        message = f"No server tells the passwords of its users, and the cluster lacks {some(trial['without_password'])}"
-        remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
-        found.append(finding("password-missing", "blocker", message, remedy))
+    dropped = sorted(set(move["note"].get("made", ())).intersection(trial["databases"]) - set(databases(move)))
+    if dropped:
+        message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
+        found.append(finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted"))
     subscriptions = [one["name"] for database in move["metadata"]["databases"] for one in database["subscriptions"]]
     if subscriptions:
         message = f"Subscriptions are not made in the cluster: {some(subscriptions)}"
@@ -204,33 +234,37 @@ def missing_writers(old: Facts, new: Facts) -> list[str]:
         for writer in old["writers"]
         if writer["address"] not in there
     ]
+    if old.get("http_points") and not old["writers"] and not (new["writers"] or new.get("http_points")):
+        clients.append(UNLISTED)
     return clients + [
         f"{name} clients" for name in old["inputs"] if old["inputs"][name] and not new["inputs"].get(name)
     ]
 
 
-def writers(found: Facts) -> list[str]:
-    """Return who writes to a server, by the result of influxdb_writers_info."""
-    return missing_writers(found, {"writers": [], "inputs": {}})
+def writers(found: Facts, earlier: Facts | None = None) -> list[str]:
+    """Return who writes to a server, by the result of influxdb_writers_info. An earlier result reveals writes between the two."""
+    named = missing_writers(found, {"writers": [], "inputs": {}})
+    has_changed = earlier and earlier["total_points"] != found["total_points"]
+    return named or ([UNLISTED] if has_changed else [])
 
 
 def sent(transfer: Facts) -> str:
-    """Return what the result of influxdb_transfer says, in a few words."""
-    if not transfer["changed"]:
-        return "nothing new to copy"
-    progress = transfer["progress"]
-    expired = f", {transfer['expired_values']:,} expired" if transfer["expired_values"] else ""
-    return f"{transfer['stored_values']:,} values of {progress['shards_total']} shards copied{expired}"
+    """Summarize the result of influxdb_transfer."""
+    copied = f"{transfer['stored_values']:,} values of {transfer['progress']['shards_total']} shards copied"
+    others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
+    counts = [f"{transfer[key]:,} {label}" for key, label in others.items() if transfer[key]]
+    return ", ".join([copied if transfer["changed"] else "nothing new to copy", *counts])
 
 
-def compared_with(before: Facts, results: Sequence[Facts]) -> dict[str, Any]:
-    """Return what the report says about the data. before is the fingerprint of the server, results are those of each data node."""
-    found = [compared(before, result) for result in results]
-    worst = max(found, key=lambda one: (bool(one["differences"]), bool(gaps(one))))
-    skipped = list(dict.fromkeys(gap for one in found for gap in gaps(one)))
-    return {**worst, "differences": differences(results), "skipped": skipped}
-
-
-def differences(results: Sequence[Facts]) -> list[str]:
-    """Return what data nodes lack, by the results of influxdb_fingerprint for each."""
-    return [f"{result['item']['host']}: {one}" for result in results for one in result["differences"]]
+def comparison_failure(result: Facts, accept: Any) -> str:
+    """Return the objection to a result of influxdb_compare, with the remedy for each kind of difference."""
+    remedies = {
+        "missing": "check that no client writes to the server alone, and run again to copy the missing values",
+        "different": "add values-different to fleet_accept to keep the cluster's values, "
+        "or set influxdb_to_enterprise_conflicts=overwrite to use the server's",
+        "extra": "delete the extra values in the cluster, or add values-extra to fleet_accept",
+        "unsent": f"review {result['unsent_dir']} and add values-unsent to fleet_accept",
+    }
+    advice = "; ".join(text for kind, text in remedies.items() if result[f"{kind}_values"])
+    found = objection(result["comparison"], accept)
+    return f"{found} What to do: {advice}." if result["comparison"]["differences"] else found

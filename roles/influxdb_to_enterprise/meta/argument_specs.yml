@@ -22,10 +22,15 @@ argument_specs:
         type: int
         default: 0
       influxdb_to_enterprise_passwords:
-        description: Password by user, for the users of the server that the cluster lacks. No server tells them.
+        description: Passwords by name, for users that the cluster lacks. Not needed for InfluxDB Cluster, which accepts their hashes.
         type: dict
         default: {}
         no_log: true
+      influxdb_to_enterprise_conflicts:
+        description: Whether the cluster keeps a value that a client may have changed there, or the server's value overwrites it.
+        type: str
+        choices: [keep, overwrite]
+        default: keep
       influxdb_to_enterprise_ssl:
         description: Whether the meta nodes speak HTTPS. What data nodes speak, they tell.
         type: bool
@@ -69,15 +74,16 @@ argument_specs:
     author: dbfleet contributors
     options: *options
   compare:
-    short_description: Compare the counts of all fields on the server with those on each data node
+    short_description: Compare every value in the server's files with each data node
     description:
-      - Changes nothing. Sets C(fleet_fingerprint), and fails where the cluster lacks something.
+      - Sets C(fleet_fingerprint), and fails on differences that are not accepted. Copies writes that arrived after the last copy.
     author: dbfleet contributors
     options: *options
   finish:
     short_description: Stop and disable the server, if that is asked for and nobody writes to it
     description:
       - Sets C(fleet_waiting) where it is not asked for. The data of the server stays where it is.
+      - After the stop it copies and compares once more, and starts the server again if that fails.
     author: dbfleet contributors
     options: *options
   verify:

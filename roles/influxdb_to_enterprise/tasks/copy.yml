@@ -9,6 +9,7 @@
   ansible.builtin.set_fact:
     influxdb_to_enterprise_missing: "{{ __influxdb_to_enterprise_old
       | dbfleet.upgrade.influxdb_to_enterprise('missing_writers', __influxdb_to_enterprise_new) }}"
+    influxdb_to_enterprise_watched: "{{ __influxdb_to_enterprise_old }}"
     fleet_phase_detail: "{{ __influxdb_to_enterprise_sent | dbfleet.upgrade.influxdb_to_enterprise('sent') }}"
 
 - name: Leave it to a person to switch them

@@ -24,8 +24,21 @@
       databases: "{{ influxdb_to_enterprise_databases }}"
       replication: "{{ influxdb_to_enterprise_replication }}"
 
+- name: Resume a run that was interrupted after it stopped the server
+  when: influxdb_to_enterprise_move.stopped
+  block:
+    - name: Read the server's metadata from its files
+      dbfleet.upgrade.influxdb_metastore_info:
+        path: "{{ influxdb_to_enterprise_source.meta_dir }}/meta.db"
+      register: __influxdb_to_enterprise_stored
+
+    - name: Select the databases to migrate
+      ansible.builtin.set_fact:
+        influxdb_to_enterprise_move: "{{ influxdb_to_enterprise_move
+          | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', __influxdb_to_enterprise_stored.metadata, influxdb_to_enterprise_databases) }}"
+
 - name: Note what was detected
   ansible.builtin.set_fact:
-    fleet_phases: [copy, compare, finish]
+    fleet_phases: "{{ ['finish'] if influxdb_to_enterprise_move.stopped else ['copy', 'compare', 'finish'] }}"
     fleet_node: "{{ fleet_node | combine({'package': none, 'disk_needed': 0, 'target_version': influxdb_to_enterprise_move.release,
       'moved': influxdb_to_enterprise_move.note.moved | default(false)}) }}"

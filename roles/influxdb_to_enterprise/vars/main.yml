@@ -6,6 +6,9 @@ influxdb_to_enterprise_note: "{{ fleet_state_dir }}/influxdb_to_enterprise.json"
 influxdb_to_enterprise_is_trial: false
 influxdb_to_enterprise_with_queries: false
 
+# The directories that the transfer and the comparison read.
+influxdb_to_enterprise_source: "{{ influxdb_node.settings }}"
+
 influxdb_to_enterprise_server:
   host: "{{ influxdb_to_enterprise_move.api.host }}"
   port: "{{ influxdb_to_enterprise_move.api.port }}"

@@ -19,14 +19,15 @@ class Server(object):
         self.points = list(points)
 
     def query(self, text):
-        assert text.count("SHOW STATS FOR") == 4
-        return [{"_name": name, "pointsTx": number} for name, number in self.points.pop(0)]
+        assert text.count("SHOW STATS FOR") == 5
+        return [{"_name": name, "pointsTx": number, "pointsWrittenOK": number, "pointsWrittenFail": 1}
+                for name, number in self.points.pop(0)]
 
 
 def test_clients_of_all_data_nodes_are_added_up():
     servers = {
         "a": Server({u"telegraf:10.0.0.7": 2, u"10.0.0.8": 1}, [("udp", 5), ("udp", 1)], [("udp", 9), ("udp", 2)]),
-        "b": Server({u"telegraf:10.0.0.7": 3}, [("graphite", 9)], [("graphite", 4)]),
+        "b": Server({u"telegraf:10.0.0.7": 3}, [("graphite", 9), ("httpd", 10)], [("graphite", 4), ("httpd", 17)]),
     }
     timeouts = []
 
@@ -40,6 +41,8 @@ def test_clients_of_all_data_nodes_are_added_up():
             {"address": u"10.0.0.7", "user": u"telegraf", "writes": 5},
             {"address": u"10.0.0.8", "user": None, "writes": 1},
         ],
+        "http_points": 7,
+        "total_points": 33,
         "inputs": {"udp": 5, "graphite": 0},
     }
     assert timeouts == [35, 35]

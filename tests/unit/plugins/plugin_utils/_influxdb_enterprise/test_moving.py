@@ -164,20 +164,43 @@ def test_clients_count_as_missing_until_they_write_to_both_sides() -> None:
     assert moving.writers(old) == ["10.0.0.7 (telegraf)", "10.0.0.8", "udp clients"]
 
 
-def test_what_was_copied_is_told() -> None:
-    assert moving.sent({"changed": False}) == "nothing new to copy"
-    progress = {"shards_total": 3}
-    copied = {"changed": True, "stored_values": 1200, "expired_values": 7, "progress": progress}
-    assert moving.sent(copied) == "1,200 values of 3 shards copied, 7 expired"
+def test_point_counters_reveal_unlisted_and_slow_clients() -> None:
+    quiet = {"writers": [], "inputs": {}, "http_points": 0, "total_points": 5}
+    assert moving.writers(quiet, quiet) == []
+    assert moving.writers({**quiet, "http_points": 1}) == [moving.UNLISTED]
+    assert moving.writers({**quiet, "total_points": 6}, quiet) == [moving.UNLISTED]
 
 
-def test_a_difference_on_one_data_node_is_one_of_the_cluster() -> None:
-    before = {"level": "points", "totals": {"values": 7, "databases": 1}}
-    after = {"fingerprint": {"totals": {}}, "additions": [], "item": {"host": "data1"}}
-    same = {**after, "difference_count": 0, "differences": []}
-    lacks = {**after, "difference_count": 1, "differences": ["7 before, 6 after"], "item": {"host": "data2"}}
-    found = moving.compared_with(before, [same, lacks])
-    assert (found["sentence"], found["differences"]) == ("1 difference", ["data2: 7 before, 6 after"])
-    assert moving.compared_with(before, [same, same])["differences"] == []
-    partial = {**same, "fingerprint": {**before, "totals": {**before["totals"], "buckets": 4, "covered": 3}}}
-    assert moving.compared_with(before, [same, partial])["skipped"]
+def test_the_summary_of_a_transfer() -> None:
+    counts = {"stored_values": 1200, "expired_values": 7, "conflicting_values": 2, "refused_values": 0}
+    copied = {"changed": True, "progress": {"shards_total": 3}, **counts}
+    assert moving.sent(copied) == "1,200 values of 3 shards copied, 7 expired, 2 in conflict"
+    assert moving.sent({**copied, "changed": False}).startswith("nothing new to copy")
+
+
+def test_a_failed_comparison_names_only_the_remedies_that_apply() -> None:
+    counts = {"missing_values": 0, "different_values": 1, "extra_values": 0, "unsent_values": 0}
+    message = moving.comparison_failure({"comparison": {"differences": ["paid"]}, "unsent_dir": "", **counts}, [])
+    assert ["paid" in message, "values-different" in message, "values-extra" in message] == [True, True, False]
+
+
+def test_users_whose_hashes_can_be_copied_need_no_password() -> None:
+    trial = {**NOTHING, "without_password": ["reader"]}
+    assert moving.against_the_move(move(), CLUSTER, trial, {"created": ["reader"]}) == []
+    assert "firewall" in moving.against_the_move(move(), CLUSTER, trial, {"msg": "firewall"})[0]["message"]
+
+
+def test_a_database_that_was_dropped_after_its_copy_is_reported() -> None:
+    assert against({**NOTHING, "databases": ["gone"]}, note={"made": ["gone"]}) == [("database-dropped", "warning")]
+
+
+def test_only_a_server_that_the_migration_stopped_is_resumed_from_its_files() -> None:
+    down, note = {**NODE, "server": None}, {"stopping": True}
+    assert [one["stopped"] for one in (move(down), move(note=note), move(down, note=note))] == [False, False, True]
+    assert moving.to_note(move(down, note=note), NOTHING)["stopping"]
+
+
+def test_a_database_that_was_created_during_the_run_is_noticed() -> None:
+    old, new = ({"databases": [{"name": name, "continuous_queries": []}], "users": []} for name in ("old", "new"))
+    began = moving.with_metadata(move(), old, [])
+    assert [moving.added(began, new, patterns) for patterns in ([], ["old"])] == [["database new"], []]
