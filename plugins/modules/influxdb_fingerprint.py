@@ -39,8 +39,8 @@ options:
         shard groups held. If the baseline is more than a day older than such an expiry, the shortfall is listed in RV(skipped).
       - V(points) compares metadata and the number of values of each field of each measurement in each shard group. It reads every block of
         the data once. It implies V(series), as a lost series is lost values.
-      - 0.12 and 0.13 name no fields of a database whose default policy holds no data. Its shard groups are then not counted, and
-        RV(fingerprint) has C(totals.covered) below C(totals.buckets).
+      - 0.11 to 0.13 name no fields of a database whose default policy holds no data. Its shard groups are then not counted, and
+        RV(skipped) lists the database.
       - With O(baseline), its level is used.
     type: str
     choices: [metadata, series, points]

@@ -87,7 +87,7 @@ class Contents(object):
 
     count(*) came with 1.0 (influxdata/influxdb#5750). It goes by measurement, as one query for all would have a column for every field of
     every measurement. Older releases have to be told the fields. They list those of the whole database, whereas later ones list those of
-    the default policy only (observed), unless that policy has no shard group: 0.12 and 0.13 then list nothing.
+    the default policy only (observed), unless that policy has no shard group: 0.11 to 0.13 then list nothing.
 
     earliest: the first time that the server counts. Of a range that begins before it, 0.10 counts nothing at all (observed).
     may_lack: whether counts may lack something that is there. A data node of InfluxDB Cluster leaves out fields, now and then, where one of
@@ -101,6 +101,7 @@ class Contents(object):
         named = client.ping()["version"]
         version = version_tuple(named)
         self._by_field = version < [1, 0, 0]
+        self._hides = [0, 11, 0] <= version < [1, 0, 0]
         self._repeats = [0, 12, 0] <= version < [1, 0, 0]
         self._repeated = {}  # type: Dict[Tuple[str, str], List[Tuple[str, str, int]]]
         self.earliest = 0 if version < [0, 11, 0] else FIRST_TIME
@@ -116,7 +117,7 @@ class Contents(object):
     def hidden(self, database):
         # type: (str) -> bool
         """Whether there may be more than the server tells."""
-        return self._by_field and not self.of(database)
+        return self._hides and not self.of(database)
 
     def repeated(self, database, policy):
         # type: (str, str) -> List[Tuple[str, str, int]]

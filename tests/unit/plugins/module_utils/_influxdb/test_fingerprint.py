@@ -475,6 +475,8 @@ def test_databases_whose_fields_0_12_hides_are_not_covered():
     assert fingerprint(transport)["skipped"] == ['Database "m": this version lists none of its fields']
     totals = fingerprint(transport)["fingerprint"]["totals"]
     assert (totals["covered"], totals["buckets"]) == (0, 1)
+    transport.headers["X-Influxdb-Version"] = "0.10.3"  # hides nothing, so the database is empty
+    assert fingerprint(transport)["skipped"] == []
 
 
 def test_a_stored_baseline_without_skipped_shows_its_gap():
