@@ -104,6 +104,17 @@ def test_overwrites_beyond_the_recorder_budget_are_no_loss(server, small, change
     assert not list(change.backup_dir.glob("snapshots/1/activity/*/log.wal"))
 
 
+def test_a_point_in_two_overlapping_shards_is_served(server, change):
+    day = 86400 * 10**9
+    server.query("CREATE DATABASE db WITH SHARD DURATION 1d")
+    server.write("db", f"m v=1 {10 * day}")
+    server.query("ALTER RETENTION POLICY autogen ON db SHARD DURATION 1w")
+    server.write("db", [f"m,other=series v=1 {5 * day}", f"m v=2 {10 * day}"])
+    change.check()
+    change.restart()
+    assert_same(change.verify())
+
+
 def test_retention_is_no_loss_and_not_counted(server, small, change):
     server.query("ALTER RETENTION POLICY autogen ON db DURATION 52w")
     server.write("db", "m v=1")

@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, objection
 from dbfleet_lab.influxd import Influxd
+from dbfleet_lab.shell import wait_until
 
 SEED = os.environ.get("DBFLEET_SEED", "1")
 WEEK = 7 * 86400 * 10**9
@@ -78,7 +79,7 @@ class Victim:
 
     def shard(self):
         shutil.rmtree(self.directory)
-        return f"telemetry/autogen/{self.directory.name}:"
+        return f"telemetry/autogen/{self.directory.name}"
 
     def shard_group(self):
         self.offline(f"DROP SHARD {self.directory.name}")
@@ -163,7 +164,9 @@ def test_damage_during_the_restart_is_named(server, model, change, kind, index):
 
 
 @pytest.mark.parametrize("index", ["tsi1"])
-@pytest.mark.parametrize("kind", ["file", "header", "block", "wal_entry", "meta_db", "manifest", "series_file"])
+@pytest.mark.parametrize(
+    "kind", ["file", "shard", "header", "block", "wal_entry", "meta_db", "manifest", "series_file"]
+)
 def test_damage_under_a_running_server_is_found_before_the_restart(server, model, change, kind):
     server.query('DROP CONTINUOUS QUERY "live 5s" ON telemetry')  # a new shard group would rewrite meta.db
     expected = getattr(Victim(server, model, kind), kind)()
@@ -188,6 +191,20 @@ def test_lost_corrections_differ_although_clients_write_to_the_shard(server, cha
     [difference] = change.verify()["differences"]
     assert "999 values are changed" in difference
     assert corrections.name in difference
+
+
+def test_lost_corrections_differ_after_they_were_compacted_with_new_writes(server, change, corrections):
+    change.check()
+    change.restart(corrections.unlink)
+    for moment in range(8):
+        server.write("db", f"m v=3 {moment}")
+        recorded = change.backup_dir / "snapshots/1/activity/1/log.wal"
+        wait_until(
+            "the write is recorded", lambda log=recorded, count=moment + 1: log.read_bytes().count(b"m#!~#v") == count
+        )
+        server.flush()
+    wait_until("the files are compacted", lambda: list(corrections.parent.glob("*-000000002.tsm")))
+    assert "992 values are changed" in change.verify()["differences"][0]
 
 
 def test_a_loss_stays_after_the_rollback_until_the_file_is_back(change, corrections):

@@ -84,7 +84,7 @@ class Check(job.Job):
         # type: (str, shards.Shard) -> bool
         if self.params["level"] == "metadata":
             return False
-        if self.params.get("query_all"):
+        if self.params.get("query_all") or self.params["cluster"]:  # a data node may answer from another replica
             return True
         probes = ScreeningProbes(live, self._served)
         queries = self.queries(path).run(probes)

@@ -104,5 +104,5 @@ def removed_while_open(dirs):
     return [
         "{0} was deleted while the server has it open, and a restart loses it".format(plain(path))
         for path in sorted(found)
-        if not os.path.exists(path) and os.path.isdir(os.path.dirname(path))
+        if not os.path.exists(path)
     ]

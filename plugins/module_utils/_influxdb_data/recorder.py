@@ -33,7 +33,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombst
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -137,6 +137,11 @@ def _read(path):
     return b""
 
 
+def _segment_number(name):
+    # type: (str) -> int
+    return int("0" + "".join(character for character in name if character.isdigit()))
+
+
 class ShardRecorder(object):
     """offsets: the size of each WAL segment before clients could connect."""
 
@@ -149,7 +154,8 @@ class ShardRecorder(object):
         self._target = os.path.join(recorder.snapshot.activity, os.path.basename(path))
         self._tombstones = {}  # type: Dict[str, Tuple[int, float]]
         self._segments = {}  # type: Dict[str, List[Any]]
-        self._last_segment = None  # type: Optional[int]
+        earlier = names(os.path.join(recorder.snapshot.dirs["wal"], path), wal.SUFFIX)
+        self._last_segment = max([0] + [_segment_number(name) for name in earlier])
         for name in names(self._wal_dir, wal.SUFFIX):
             with unless_removed():
                 info = os.stat(os.path.join(self._wal_dir, name))
@@ -183,10 +189,9 @@ class ShardRecorder(object):
         """A segment is held open, so that its last entries can be read after the server has removed it."""
         stream = io.open(os.path.join(self._wal_dir, name), "rb", 0)  # noqa: SIM115 (open until the server removes the file)
         self._segments[name] = [stream, 0, self.offsets.pop(name, 0)]
-        number = int("0" + "".join(character for character in name if character.isdigit()))
-        if number != (self._last_segment or 0) + 1 and not self._segments[name][2]:
+        if _segment_number(name) > self._last_segment + 1 and not self._segments[name][2]:
             self._mark_gap()
-        self._last_segment = number
+        self._last_segment = _segment_number(name)
 
     def _follow(self, name):
         # type: (str) -> None

@@ -100,7 +100,7 @@ class ShardQueries(object):
         self.failures += [Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why) for field, why in found]
 
     def _rows_of(self, probe):
-        # type: (Probe) -> Dict[Any, Dict[str, Any]]
+        # type: (Probe) -> Dict[Any, List[Dict[str, Any]]]
         """A series' tags also select every series that has further tags. If those are too many, they are excluded by name."""
         tags = {name: [value] for name, value in probe.tags}
         try:
@@ -155,13 +155,13 @@ class ShardQueries(object):
         )
 
     def _rows(self, statements):
-        # type: (List[str]) -> Dict[Any, Dict[str, Any]]
-        """Return the values by (measurement, tags, time)."""
-        rows = collections.defaultdict(dict)  # type: Dict[Any, Dict[str, Any]]
+        # type: (List[str]) -> Dict[Any, List[Dict[str, Any]]]
+        """Return the rows by (measurement, tags, time). Shards that overlap in time may each return one."""
+        rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
         for _statement, series in self._api.series(u";".join(statements), self._database) if statements else ():
             tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
             for values in series.get("values") or []:
-                rows[series.get("name"), tags, values[0]].update(zip(series["columns"], values))
+                rows[series.get("name"), tags, values[0]].append(dict(zip(series["columns"], values)))
         return rows
 
 
@@ -174,13 +174,16 @@ def _any_of(tag, values):
 
 
 def _mismatches(probe, rows):
-    # type: (Probe, Dict[Any, Dict[str, Any]]) -> List[Tuple[str, str]]
-    row = rows.get((probe.measurement, probe.tags, probe.time), {})
-    return sorted(
-        (field, "the server returns nothing" if row.get(field) is None else "the server returns another value")
-        for field, value in probe.values.items()
-        if not _is_served_as(value, row.get(field))
-    )
+    # type: (Probe, Dict[Any, List[Dict[str, Any]]]) -> List[Tuple[str, str]]
+    found, mismatches = rows.get((probe.measurement, probe.tags, probe.time), []), []
+    for field, value in probe.values.items():
+        for row in found:
+            if _is_served_as(value, row.get(field)):
+                break
+        else:
+            is_absent = all(row.get(field) is None for row in found)
+            mismatches.append((field, "the server returns nothing" if is_absent else "the server returns another value"))
+    return sorted(mismatches)
 
 
 def _is_served_as(stored, served):
