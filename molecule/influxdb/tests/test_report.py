@@ -31,6 +31,8 @@ def test_data_is_proved_equal(node: dict[str, Any]) -> None:
     assert node["fingerprint"]["differences"] == []
     assert node["fingerprint"]["method"] == "snapshot"
     assert not node["fingerprint"].get("skipped")
+    # The fixture alone has 120,000 values; the rest depends on how long the clients ran.
+    assert node["fingerprint"]["before"]["values"] > 120000
 
 
 def test_backup_is_proved(node: dict[str, Any]) -> None:
