@@ -49,7 +49,7 @@ def test_accepted_points_arrive_equal_or_are_named(migration, server, seed):
     accepted, exotic = set(), set()
     for number in range(300):
         tags = b"".join(b",%s=%s" % (name(rng), name(rng)) for _tag in range(rng.randrange(3)))
-        fields = b",".join(b"%s%d=%s" % (name(rng), n, value(rng)) for n in range(rng.randint(1, 3)))
+        fields = b",".join(b"%s%d=%s" % (name(rng), 3 * number + n, value(rng)) for n in range(rng.randint(1, 3)))
         stamp = rng.choice(eras) + number
         measurement = rng.choice([b"m", name(rng)]) + b"_%d" % number
         if (
@@ -63,8 +63,8 @@ def test_accepted_points_arrive_equal_or_are_named(migration, server, seed):
             server.flush()
     sent = migration.transfer(accept=["values-unsent"])
     named = {one["time"] for one in migration.unsent()}
-    assert len(named) < len(accepted) / 2 and sent["refused_values"] == len(migration.unsent())
-    assert not named & {key[-1] for key in rows(server)} - exotic
+    assert len(named) < len(accepted) / 4 and sent["refused_values"] == len(migration.unsent())
+    assert named <= exotic
     expected = {key: found for key, found in rows(server).items() if key[-1] not in named}
     for node in migration.nodes:
         arrived = {key: found for key, found in rows(node).items() if key[-1] not in named}

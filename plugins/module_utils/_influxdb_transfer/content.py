@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import collections
 import itertools
+import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Unsigned, Value
@@ -29,9 +30,10 @@ CHUNK_SIZE = 1000
 FIELDS_AT_ONCE = 32
 """So many fields of a series are read in step, so that they can share lines."""
 SYSTEM_NAMES = (b"_fieldKeys", b"_measurements", b"_name", b"_series", b"_tagKey", b"_tagKeys", b"_tags")
+MISINDEXED = re.compile(br'\\[, ="]')
 
 UNCARRIED = "line protocol cannot carry this name or value"
-UNREADABLE = "no query can return this series, so it cannot be verified"
+UNREADABLE = "queries do not return this series reliably, so it cannot be verified"
 SHADOWED = "a newer shard that overlaps this one has another value at the same time"
 
 
@@ -76,6 +78,7 @@ class Content(object):
         stored = merged([shard.columns() for shard in self._shards])
         for key, columns in itertools.groupby(stored, lambda item: item[0].partition(keys.SEPARATOR)[0]):
             measurement, tags = keys.parse_series(key)
+            measurement = measurement.replace(b"\\=", b"=").replace(b'\\"', b'"')  # as the server's index names it
             if measurements is not None and measurement not in measurements:
                 continue
             obstacle = _obstacle(key, measurement)
@@ -156,8 +159,8 @@ def _obstacle(series, measurement):
     """Return why a series cannot be migrated, or "". The server indexes some escaped names differently than it stores them."""
     if not line_protocol.carries_series(series):
         return UNCARRIED
-    is_misindexed = b"\\=" in measurement or b'\\"' in measurement
-    return UNREADABLE if is_misindexed or measurement in SYSTEM_NAMES or b"\0" in series else ""
+    has_nul_in_tags = series.count(b"\0") > measurement.count(b"\0")
+    return UNREADABLE if has_nul_in_tags or measurement in SYSTEM_NAMES or MISINDEXED.search(measurement) else ""
 
 
 def _interleaved(streams):

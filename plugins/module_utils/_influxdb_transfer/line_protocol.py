@@ -21,8 +21,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 Value = collections.namedtuple("Value", ["series", "field", "time", "literal"])
 
 # In a series key, any character that follows a backslash is text, even if that backslash follows another one.
-_TAG_PART = br"(?:[^, =]|(?<=\\)[, =])+(?<!\\)"
-SERIES = re.compile(br"(?![#\t\0])(?:[^, ]|(?<=\\)[, ])+(?<!\\)(?:," + _TAG_PART + b"=" + _TAG_PART + br")*\Z")
+# A tag value may begin with an unescaped equals sign.
+_TAG = br",[^, =](?:[^, =]|(?<=\\)[, =])*(?<!\\)=[^, ](?:[^, =]|(?<=\\)[, =])*(?<!\\)"
+SERIES = re.compile(br"(?![#\t\0])(?:[^, ]|(?<=\\)[, ])+(?<!\\)(?:" + _TAG + br")*\Z")
 ESCAPED_FIELD = re.compile(br"(?![\t\0])(?:[^\\, =]|\\.)+(?<!\\)\Z", re.DOTALL)
 DELIMITERS = re.compile(br'\\.|[ =,"\n]', re.DOTALL)
 NOT_FINITE = (b"nan", b"inf", b"-inf")

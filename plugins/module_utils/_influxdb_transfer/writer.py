@@ -36,9 +36,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 BATCH_BYTES, BATCH_VALUES = 1 << 19, 20000
 PARTIAL = "partial write: "
-DROPPED = re.compile(r" dropped=(\d+)$")
+DROPPED = re.compile(r" dropped=(\d+)(?: for database: .*)?$")
 CONFLICT = re.compile(b'field "(.*)" on measurement "(.*)" is type')
-EXPIRED = "points beyond retention policy"
+EXPIRED = re.compile(r"points beyond retention policy|dropped [1-9]\d* points outside retention policy")
 RELAYED = "error code "
 """Precedes an error that a data node reports for another one."""
 
@@ -187,7 +187,7 @@ class Writer(object):
         if len(values) not in (1, dropped):
             for part in split(values, error, dropped):
                 self._isolate(nodes, part)
-        elif reason == EXPIRED:
+        elif EXPIRED.match(reason):
             with self._counting:
                 self.expired += len(values)
         else:

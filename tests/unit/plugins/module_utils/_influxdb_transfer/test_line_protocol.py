@@ -28,6 +28,7 @@ def test_literals_keep_type_and_precision(value, literal):
         (b"a,l=x\ny", b"v", b"1", False),
         (b"a,l=x\\", b"v", b"1", False),
         (br"a,l=x\,m=y", b"v", b"1", False),
+        (b"a,l==x", b"v", b"1", True),
         (b"#a", b"v", b"1", False),
         (b"\ta", b"v", b"1", False),
         (b"a", b"v\\", b"1", False),
