@@ -153,7 +153,32 @@ def parse_header(content):
 
 def _named(tags):
     # type: (Dict[int, Any]) -> Dict[str, Any]
-    return {NAMES[number]: value for number, value in tags.items() if number in NAMES}
+    named = {NAMES[number]: value for number, value in tags.items() if number in NAMES and value != []}
+    for name, value in named.items():
+        if not _is_well_typed(name, value):
+            raise ValueError("its tag {0} has the wrong type".format(name))
+    if any(index >= len(named.get("DIRNAMES", [])) for index in named.get("DIRINDEXES", [])):
+        raise ValueError("a file refers to a directory that is not listed")
+    return named
+
+
+def _is_well_typed(name, value):
+    # type: (str, Any) -> bool
+    """A script's interpreter may be a string or a list."""
+    kind = TAGS[name][1]
+    if isinstance(value, list):
+        return kind == STRINGS if isinstance(value[0], str) else kind in NUMBERS
+    return isinstance(value, str) and (kind in (STRING, TEXT) or name.endswith("PROG"))
+
+
+def _read(stream, size):
+    # type: (Any, int) -> bytes
+    """Read up to size bytes. A plain read would allocate a damaged size at once."""
+    chunks = []  # type: List[bytes]
+    while size > 0 and chunks[-1:] != [b""]:
+        chunks.append(stream.read(min(size, CHUNK)))
+        size -= len(chunks[-1])
+    return b"".join(chunks)
 
 
 def _header(stream):
@@ -162,7 +187,7 @@ def _header(stream):
     if len(start) < 16 or start[:4] != HEADER:
         raise ValueError("there is no header where one should be")
     count, size = struct.unpack(">II", start[8:])
-    content = stream.read(16 * count + size)
+    content = _read(stream, 16 * count + size)
     if len(content) < 16 * count + size:
         raise ValueError("it ends within a header")
     store = content[16 * count :]
@@ -176,6 +201,8 @@ def _header(stream):
 
 def _value(store, kind, offset, number):
     # type: (bytes, int, int, int) -> Any
+    if offset + number > len(store):  # Python 2.7 allocates a format before it compares sizes
+        raise IndexError(offset + number)
     if kind in NUMBERS:
         return list(struct.unpack_from(">{0}{1}".format(number, NUMBERS[kind]), store, offset))
     if kind in (STRING, STRINGS, TEXT):
@@ -239,7 +266,7 @@ class _Content(object):
 
     def read(self, size=-1):
         # type: (int) -> bytes
-        data = self._stream.read(self.left if size < 0 else min(size, self.left))
+        data = _read(self._stream, self.left if size < 0 else min(size, self.left))
         if not data and self.left:
             raise ValueError("its archive ends within a file")
         self.left -= len(data)
@@ -256,6 +283,8 @@ def entries(stream):
         if len(head) < 110 or head[:5] != CPIO:
             raise ValueError("its archive has no end")
         fields = [int(head[start : start + 8], 16) for start in range(6, 110, 8)]
+        if min(fields) < 0 or fields[11] > CHUNK:
+            raise ValueError("its archive has a malformed entry")
         name = to_native(stream.read(fields[11] + (-(110 + fields[11]) % 4)).rstrip(b"\0"))
         if name == LAST:
             while stream.read(CHUNK):  # so that whoever unpacks it compares its checksum

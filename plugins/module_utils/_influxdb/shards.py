@@ -54,6 +54,7 @@ BOLT_META = struct.Struct("<IIIIQQQQQ")  # magic, version, page size, flags, roo
 BOLT_LEAF = struct.Struct("<IIII")  # flags, position of the key, length of the key, length of the value
 BOLT_BRANCH = struct.Struct("<IIQ")  # position of the key, length of the key, page
 BOLT_BUCKET = struct.Struct("<QQ")  # root page (0: the page follows), sequence
+BOLT_MAX_OVERFLOW = 32 << 20
 IS_BRANCH, IS_LEAF = 1, 2
 
 
@@ -293,9 +294,15 @@ def bolt_root(stream):
 def read_page(stream, size, number):
     # type: (BinaryIO, int, int) -> bytes
     """A page with those that continue it."""
+    stream.seek(0, os.SEEK_END)
+    if number * size >= stream.tell():
+        raise ValueError("a page is beyond the end of the file")
     stream.seek(number * size)
     page = stream.read(size)
-    return page + stream.read(BOLT_PAGE.unpack_from(page)[3] * size)
+    overflow = BOLT_PAGE.unpack_from(page)[3] * size
+    if overflow > BOLT_MAX_OVERFLOW:
+        raise ValueError("a page is too long")
+    return page + stream.read(overflow)
 
 
 def bolt_value(stream, size, page, key):
@@ -304,7 +311,7 @@ def bolt_value(stream, size, page, key):
     for _level in range(20):
         _id, flags, count, _overflow = BOLT_PAGE.unpack_from(page)
         if flags & IS_LEAF:
-            return dict(leaf_items(page, count)).get(key)
+            return next((value for name, value in leaf_items(page, count) if name == key), None)
         children = branch_items(page, count) if flags & IS_BRANCH else []
         below = [number for first, number in children if first <= key]
         if not below:

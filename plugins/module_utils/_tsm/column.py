@@ -82,6 +82,8 @@ class FileBlock(Block):
     def decode(self):
         # type: () -> Tuple[List[int], List[Any]]
         self._decoded = self._decoded or self._parse(encoding.decode)
+        if self._decoded[0][0] < self.first or self._decoded[0][-1] > self.last:
+            raise Damaged(self._source.path, "its index has the wrong time range for the block at byte {0}".format(self._offset))
         return self._decoded
 
     def is_unsigned(self):

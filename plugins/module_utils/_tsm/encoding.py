@@ -45,7 +45,7 @@ def decode(block, limit=MAX_POINTS):
     # type: (bytearray, int) -> Tuple[List[int], List[Any]]
     """Return the first timestamps and values, all by default. Strings are bytes."""
     total = count(block)
-    if total > MAX_POINTS:
+    if not 0 < total <= MAX_POINTS:
         raise ValueError("a block claims to hold {0} points".format(total))
     wanted = min(total, limit)
     length, at = varint(block, 1)

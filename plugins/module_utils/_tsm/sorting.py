@@ -24,6 +24,8 @@ KEY_OVERHEAD = 200
 """Approximate bytes that Python needs for each key in memory."""
 SPILL_DIRECTORY = "/var/tmp"
 """On disk by convention; /tmp is often in memory."""
+MAX_RUNS = 48
+"""Each run is an open file, so this many are merged into one."""
 LENGTHS = struct.Struct(">II")
 
 
@@ -100,9 +102,12 @@ class Sorter(object):
     def _spill(self):
         # type: () -> None
         run = tempfile.TemporaryFile(dir=SPILL_DIRECTORY)  # noqa: SIM115 (open until close)
-        self._runs.append(run)
-        for key, data in self._in_memory():
+        is_merging = len(self._runs) >= MAX_RUNS
+        for key, data in self.items() if is_merging else self._in_memory():
             run.write(LENGTHS.pack(len(key), len(data)) + key + data)
+        if is_merging:
+            self.close()
+        self._runs.append(run)
         self._items, self._used = {}, 0
 
 
