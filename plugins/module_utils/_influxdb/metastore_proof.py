@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import SERIES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import SERIES
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
