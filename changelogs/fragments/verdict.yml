@@ -3,7 +3,6 @@
 ---
 minor_changes:
   - fleet_report - shows the method, extent, omissions and notes of each comparison. Plan and report state the snapshot space.
-  - influxdb_cluster_rebalance - ``defer_removal`` lists surplus replicas instead of removing them.
 bugfixes:
   - A partial or missing comparison now gives the status ``unverified``, fails the run, holds the rest of the cluster and blocks destructive steps.
     Accept a partial comparison with ``verification-partial``.

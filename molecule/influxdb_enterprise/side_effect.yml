@@ -24,6 +24,9 @@
         shard: "{{ cluster.shards[0].id }}"
         address: "{{ cluster.shards[0].owners[0].address }}"
         state: absent
+        data_nodes:
+          - {address: "data1:8088", host: "{{ hostvars.data1.ansible_host }}"}
+          - {address: "data2:8088", host: "{{ hostvars.data2.ansible_host }}"}
       delegate_to: localhost
 
 - name: Have it made again
@@ -38,6 +41,7 @@
         that:
           - __influxdb_rebalance_spread.plan | length == 1
           - __influxdb_rebalance_spread.left | length == 0
+          - __influxdb_rebalance_spread.comparison.after['values'] > 0
 
 # Between the upgrade and the second run: what the second run must leave alone is written down.
 - name: Remember

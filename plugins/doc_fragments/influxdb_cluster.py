@@ -79,3 +79,21 @@ options:
     description: Password of O(username), an administrator, on the data nodes. Defaults to O(password); needed with O(shared_secret).
     type: str
 """
+
+    CHANGES = r"""
+options:
+  method:
+    description:
+      - How changes are sent. V(auto) uses V(http) for InfluxDB Cluster and V(influxd-ctl) for InfluxDB Enterprise, whose manual does not
+        document the HTTP calls.
+      - C(influxd-ctl) would show a password on its command line, so it is refused if the meta nodes require authentication.
+    type: str
+    choices: [auto, http, influxd-ctl]
+    default: auto
+  program:
+    description: Path of C(influxd-ctl) on the host on which the module runs. If it is needed and missing, the reason is C(no-command).
+    type: path
+    default: /usr/bin/influxd-ctl
+requirements:
+  - influxdb >= 5.3.0 (Python library), to read replicas
+"""

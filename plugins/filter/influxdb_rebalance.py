@@ -37,13 +37,8 @@ _value:
 """
 
 FUNCTIONS = {
-    "_influxdb_enterprise.moving": (
-        "addresses",
-        "data_nodes",
-        "hosts_of",
-        "speaks_https",
-    ),
-    "_influxdb_enterprise.rebalancing": ("comparison", "meta_nodes", "outcome", "planned", "room"),
+    "_influxdb_enterprise.moving": ("addresses", "hosts_of"),
+    "_influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
 }
 
 

@@ -42,3 +42,9 @@ def number(text):
     """Return what names a release: of the two numbers of InfluxDB Enterprise and InfluxDB Cluster the second, 1.2.5 of 1.2.4-c1.2.5."""
     found = FORM.match(text.strip())
     return (found.group("enterprise") if found else None) or canonical(text)
+
+
+def is_open_cluster(text):
+    # type: (str) -> bool
+    """Tell InfluxDB Cluster from InfluxDB Enterprise: its versions 1.0 to 1.2 are built on InfluxDB 1.8 (1.8.11-c1.2.0)."""
+    return bool(re.match(r"1\.(?:[89]|[1-9][0-9])\..*-c1\.[012]\.", canonical(text)))

@@ -18,9 +18,13 @@ description:
   - >-
     What it shows is what the leader of the meta nodes knows. The others are behind it for a moment, and meta nodes without a quorum show a
     cluster without members and shards, as C(influxd-ctl show) does then. Where the leader cannot be asked, the module fails.
-  - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
+  - Gossip can show an outdated version. The module therefore confirms versions with the meta nodes and with those in O(data_nodes),
+    and with all data nodes if they differ. A node in O(data_nodes) that does not respond has no version.
+  - Fields that early versions of InfluxDB Enterprise do not report, such as the size and state of a replica, are null.
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -33,7 +37,7 @@ options:
     default: true
   patience:
     description:
-      - Seconds for which a member is asked for again that does not tell its release.
+      - Seconds to retry while there is no leader, the meta nodes disagree, or a member reports no version.
       - Meta nodes of InfluxDB Cluster forget the release of a member for some seconds now and then, though it is up.
     type: int
     default: 30
@@ -94,6 +98,9 @@ meta_nodes:
       type: str
     leader:
       description: That of the leader it knows, null without one.
+      type: str
+    version:
+      description: The version in its response headers, or null.
       type: str
     peers:
       description: Those of all meta nodes that take part in Raft, sorted.
@@ -239,6 +246,7 @@ reason:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
 
@@ -247,7 +255,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = spec(shards={"type": "bool", "default": True}, patience={"type": "int", "default": 30})
+SPEC = spec(shards={"type": "bool", "default": True}, patience={"type": "int", "default": 30}, **data_nodes.ARGUMENTS)
 
 
 def answer(params, _check_mode):

@@ -14,17 +14,17 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Does what C(influxd-ctl) does with C(add-meta), C(add-data), C(remove-meta) and C(remove-data), over the HTTP API of the meta nodes, so
-    that no password is on a command line.
+  - Does what C(influxd-ctl) does with C(add-meta), C(add-data), C(remove-meta) and C(remove-data).
   - Whether it is done is read from the cluster, before and after. The meta nodes answer alike to a member that was added and to one that
     was there, and a removal that failed may have removed it.
-  - A data node that has the only copy of a shard is not removed. The meta nodes would do it, and the shard's data would be gone without a
-    word. Shards of C(_internal) do not count.
+  - A data node is removed only if, for each of its shards, another replica was read and has every value, and if its hinted handoff
+    queues are empty. This reads all of the node's data. Shards of C(_internal) do not count.
   - A data node that already has shards is not added. Its shard ids would collide with those of the cluster and mix databases.
-  - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
   - dbfleet.upgrade.influxdb_cluster.data_nodes
+  - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -52,11 +52,20 @@ options:
   force:
     description:
       - Removes a member that is down and will not come back. If it is started again, it may disturb the cluster.
+        The other replicas of its shards are read, but cannot be compared with it.
       - Adds a data node whose statistics (C(/debug/vars)) cannot be read. A node that reports shards is still refused.
     type: bool
     default: false
+  accept:
+    description:
+      - Risks to accept for a removal. Another replica must be readable in any case.
+      - V(replica-differs) discards values that no other replica has. V(verification-partial) removes a replica that cannot be read.
+    type: list
+    elements: str
+    choices: [replica-differs, verification-partial]
+    default: []
 notes:
-  - Writes that a data node keeps for others go with it. See M(dbfleet.upgrade.influxdb_hinted_handoff_info) before you remove one.
+  - Take a data node out of the load balancers before you remove it.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info
 """
@@ -94,6 +103,8 @@ reason:
   description:
     - V(last-copy) means that the data node has the only copy of a shard, V(member-silent) that the member is down and O(force) was not set.
     - V(node-not-empty) means that the joining data node has shards, V(node-unchecked) that it could not be inspected.
+    - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
+    - V(handoff-waiting) means that the node still has writes for other nodes.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure
   type: str
@@ -104,9 +115,9 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import set_member
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import ACCEPT
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -118,13 +129,13 @@ SPEC = spec(
     address={"type": "str", "required": True},
     state={"type": "str", "choices": ["present", "absent"], "default": "present"},
     force={"type": "bool", "default": False},
-    **data_nodes.ARGUMENTS
+    accept=ACCEPT,
 )
 
 
 def answer(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return set_member(params, MetaNode, check_mode, time.sleep)
+    return set_member(params, AdminMetaNode, check_mode, time.sleep)
 
 
 def main():

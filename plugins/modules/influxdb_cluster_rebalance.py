@@ -26,6 +26,8 @@ description:
   - After an interruption, by whatever, run it again. It looks at what is there.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.influxdb_cluster.data_nodes
+  - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -33,19 +35,13 @@ attributes:
     description: Returns the plan.
 options:
   remove:
-    description: Remove copies too, where others have the same data.
-    type: bool
-    default: false
-  defer_removal:
-    description:
-      - With O(remove), keep moved and surplus replicas and list them in RV(deferred), so that the data can be compared first.
-      - Remove them afterwards with M(dbfleet.upgrade.influxdb_cluster_shard).
+    description: Also remove replicas, each after another one was read and found to have every value.
     type: bool
     default: false
   truncate:
     description:
       - Close the current shards where later ones would have more copies, or where a data node has no shard yet.
-      - Set this to V(false) where points with future times are written. They would be in two shards.
+      - Future-dated points block the truncation. Set this to V(false) then, or see O(accept).
     type: bool
     default: true
   delay:
@@ -65,7 +61,18 @@ options:
     description: Seconds to wait for shards that are not cold yet, from the beginning of the run.
     type: int
     default: 0
+  compare:
+    description: Compare every value of all replicas at the end, even if nothing was changed, and fail on a difference.
+    type: bool
+    default: false
+  accept:
+    description: V(future-points) truncates despite future-dated points. V(verification-partial) lets O(compare) skip unreadable nodes.
+    type: list
+    elements: str
+    choices: [future-points, verification-partial]
+    default: []
 notes:
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
   - InfluxDB Cluster before 1.2 ends the copy of a shard after 30 seconds. Upgrade it first.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info
@@ -129,12 +136,6 @@ left:
   returned: success
   type: list
   elements: dict
-deferred:
-  description: The replicas that O(defer_removal) kept.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"shard": 51, "address": "data1.example.com:8088"}]
 without_room:
   description: The numbers of the shards that lack copies, and for which no data node has room.
   returned: success
@@ -150,10 +151,16 @@ data_nodes:
   returned: success
   type: dict
   sample: {"data1.example.com:8088": 41000000000, "data2.example.com:8088": 40000000000}
+comparison:
+  description: The result of O(compare), with C(sentence), C(differences) and C(skipped). Null without it, and in check mode.
+  returned: success, or when the comparison fails
+  type: dict
 reason:
   description:
     - V(cluster), a member is missing, or of another release. V(copy-lost), a data node lacks a shard that it should have.
     - V(copy-differs), a copy failed twice. V(room), O(room) lacks a data node.
+    - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
+    - V(future-points) means that future-dated points block the truncation.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure
   type: str
@@ -162,7 +169,7 @@ reason:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.rebalance import Rebalance
 
 try:
@@ -172,18 +179,19 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SPEC = spec(
     remove={"type": "bool", "default": False},
-    defer_removal={"type": "bool", "default": False},
     truncate={"type": "bool", "default": True},
     delay={"type": "int", "default": 60},
     room={"type": "dict"},
     copies={"type": "int", "default": 2},
     wait={"type": "int", "default": 0},
+    compare={"type": "bool", "default": False},
+    accept={"type": "list", "elements": "str", "default": [], "choices": ["future-points", "verification-partial"]},
 )
 
 
 def answer(params, check_mode, tell=lambda progress: None):
     # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
-    return Rebalance(params, MetaNode, tell).run(check_mode)
+    return Rebalance(params, AdminMetaNode, tell).run(check_mode)
 
 
 def main():

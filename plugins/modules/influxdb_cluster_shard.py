@@ -14,14 +14,17 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Does what C(influxd-ctl copy-shard) and C(remove-shard) do, over the HTTP API of the meta nodes, and refuses what they would do to data.
+  - Does what C(influxd-ctl copy-shard) and C(remove-shard) do, and refuses what they would do to data.
   - >-
     They copy a shard onto a data node that has it already, and so replace newer points by older ones. They copy one that is being written,
     and points are missing in the copy for good. And they remove the last copy without a word.
   - A copy counts when it is as large as the one that it was made of.
-  - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
+  - A replica is removed only if another one was read and has every one of its values.
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.influxdb_cluster.data_nodes
+  - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -39,7 +42,7 @@ options:
   state:
     description:
       - V(present) copies the shard to the data node, if it does not have it. It has to be cold. That is, nothing was written to it for some
-        minutes (C(cache-snapshot-write-cold-duration)), and its files are compacted.
+        minutes (C(cache-snapshot-write-cold-duration)), and its files are compacted. This also restores a replica that its owner has lost.
       - V(absent) removes the data node's copy, if it has one.
     type: str
     choices: [present, absent]
@@ -47,6 +50,14 @@ options:
   source:
     description: The data node to copy from. Without it, the one with the largest copy.
     type: str
+  accept:
+    description:
+      - Risks to accept for a removal. Another replica must be readable in any case.
+      - V(replica-differs) discards values that no other replica has. V(verification-partial) removes a replica that cannot be read.
+    type: list
+    elements: str
+    choices: [replica-differs, verification-partial]
+    default: []
 notes:
   - The answer comes when the copy is made. Set O(timeout) to more seconds than the largest shard needs.
 seealso:
@@ -76,15 +87,19 @@ reason:
   description:
     - V(no-shard), there is none of this number. V(no-source), nobody has a copy that can be read. V(shard-hot), it is or was just written.
     - V(last-copy), there is no other copy. V(copy-differs), the new copy is not as large as the other one.
+    - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure
   type: str
 """
 
+import time
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import ACCEPT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import set_copy
 
 try:
@@ -97,12 +112,13 @@ SPEC = spec(
     address={"type": "str", "required": True},
     state={"type": "str", "choices": ["present", "absent"], "default": "present"},
     source={"type": "str"},
+    accept=ACCEPT,
 )
 
 
 def answer(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return set_copy(params, MetaNode, check_mode)
+    return set_copy(params, AdminMetaNode, check_mode, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
 
 
 def main():

@@ -14,13 +14,16 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Does what C(influxd-ctl truncate-shards) does, over the HTTP API of the meta nodes. From then on, new points go to new shards, which all
+  - Does what C(influxd-ctl truncate-shards) does. From then on, new points go to new shards, which all
     data nodes take part in, and the closed ones become cold and can be copied.
   - A shard that is closed already stays as it is, so that a second run changes nothing until new shards were made.
   - Points with times before the truncation go to the closed shards still.
-  - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same API by its manual.
+  - Points dated after the truncation block it. Rewriting one of them would store a second value for the same time.
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.influxdb_cluster.data_nodes
+  - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
@@ -31,6 +34,12 @@ options:
     description: Seconds from now to the truncation. It should be longer than points are on their way from where they are made.
     type: int
     default: 60
+  accept:
+    description: V(future-points) skips the search for future-dated points. Use it if they are never rewritten.
+    type: list
+    elements: str
+    choices: [future-points]
+    default: []
 notes:
   - Not while meta nodes have different releases. They would not agree on where the new shards begin.
 seealso:
@@ -55,7 +64,7 @@ shards:
   type: list
   elements: int
 reason:
-  description: See M(dbfleet.upgrade.influxdb_cluster_info).
+  description: V(future-points), or one of those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure
   type: str
 """
@@ -65,20 +74,23 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import truncate
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import (
+    ACCEPT_FUTURE,
+    truncate,
+)
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = spec(delay={"type": "int", "default": 60})
+SPEC = spec(delay={"type": "int", "default": 60}, accept={"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_FUTURE]})
 
 
 def answer(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return truncate(params, MetaNode, check_mode, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
+    return truncate(params, AdminMetaNode, check_mode, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
 
 
 def main():

@@ -281,7 +281,24 @@ def test_a_cluster_goes_back_to_1_1_at_once_with_the_metadata_of_before(fleet: S
         wait_until("both clients write again", lambda: all(len(writer.acknowledged) > 50 for writer in writers))
 
 
-def test_rebalance_compares_even_if_it_copied_nothing(cluster: Cluster) -> None:
+def test_rebalance_compares_on_every_run(cluster: Cluster) -> None:
     idle = cluster.run(playbook="influxdb_rebalance")
     assert idle.code == 0, idle.text
-    assert "Data on the data nodes: " in idle.text
+    assert "no differences" in idle.text
+    # The engine's own port bypasses replication.
+    write = "import urllib.request as u; u.urlopen('http://127.0.0.1:8087/write?db=metrics', b'only v=1 5')"
+    Influx(cluster.address("data1")).write("metrics", "", ["both v=1 5"])
+    cluster.sh("data1", f'python3 -c "{write}"')
+    for _run in range(2):
+        run = cluster.run(playbook="influxdb_rebalance")
+        assert run.code != 0
+        assert "data2:8088 lacks values that data1:8088 has" in run.text
+
+
+def test_stale_gossip_neither_stops_the_upgrade_nor_skips_the_verification(cluster: Cluster) -> None:
+    for node in METAS:
+        cluster.sh(node, f"echo {OLD} > /run/lab-stale-gossip")
+    run = cluster.run()
+    assert run.code == 0, run.text
+    assert cluster.is_whole(OLD)
+    assert run.statuses() == dict.fromkeys([*METAS, *DATA], "done")

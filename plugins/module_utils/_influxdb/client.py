@@ -184,10 +184,10 @@ class Client(object):
             for values in table["values"]:
                 yield Row(zip(table["columns"], values), _name=table.get("name"), _tags=table.get("tags"))
 
-    def tables(self, text, database):
-        # type: (str, str) -> Iterator[Dict[str, Any]]
+    def tables(self, text, database, **options):
+        # type: (str, str, str) -> Iterator[Dict[str, Any]]
         """Stream the response's chunks (name, tags, columns, values), with times in nanoseconds."""
-        return self._tables(self._transport, text, database, epoch="n")
+        return self._tables(self._transport, text, database, epoch="n", **options)
 
     def _tables(self, transport, text, database, **options):
         # type: (Any, str, Optional[str], str) -> Iterator[Dict[str, Any]]

@@ -12,6 +12,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
@@ -26,29 +27,55 @@ INTERNAL = "_internal"
 """Each data node writes its own statistics there, with one copy."""
 
 
-def read_cluster(params, connect, clock=time.time, sleep=time.sleep):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], Callable[[], float], Callable[[float], Any]) -> Found
-    """What influxdb_cluster_info returns. connect makes a MetaNode out of the module's parameters and one address.
+def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
+    # type: (Found, Callable[[Found], Any], Callable[[], float], Callable[[float], Any], Any) -> Found
+    """Return the result of influxdb_cluster_info. connect makes a MetaNode from the module's parameters and one address.
 
-    Meta nodes of InfluxDB Cluster tell each other what they heard of members. An older word replaces a newer one there, and after half a
-    minute without a newer one they forget the release of a member that is up (1.8.11-c1.2.0, services/meta/handler.go, and observed).
+    Elections and gossip make a healthy cluster look unhealthy for seconds, so such a state counts only after params["patience"].
     """
-    client, leader, nodes = find_leader(params, connect)
-    members, end = client.members(), clock() + params["patience"]
-    while not all(member["version"] for member in members) and clock() < end:
+    end = clock() + params["patience"]
+    while True:
+        try:
+            client, leader, nodes = find_leader(params, connect)
+        except FleetError as error:
+            if error.facts["reason"] != "no-leader" or clock() >= end:
+                raise
+        else:
+            members = client.members()
+            _confirm_versions(members, nodes, data_nodes(params, members), params.get("data_nodes") or [])
+            problems = _member_problems(nodes, leader, members)
+            if all(problem["id"] == "meta-unreached" for problem in problems) or clock() >= end:
+                break
         sleep(PAUSE)
-        members = client.members()
     found = {
         "meta_nodes": nodes,
         "leader": leader["raft_address"],
         "members": members,
         "versions": _versions(members),
     }  # type: Found
-    problems = _member_problems(nodes, leader, members)
     if params["shards"]:
         found["shards"] = client.shards()
         problems += _shard_problems(found["shards"])
     return dict(found, problems=problems)
+
+
+def _confirm_versions(members, meta_nodes, data_nodes, endpoints):
+    # type: (List[Found], List[Found], Any, List[Found]) -> None
+    """Replace gossiped versions by what the nodes report themselves: in gossip, an older announcement can replace a newer one.
+
+    A blank stays, because the cluster has not heard from that member. A data node that is not among the endpoints may be out of this
+    host's reach, so it is queried only if gossip shows several versions, and its silence means nothing.
+    """
+    own = {node["raft_address"]: node.get("version") for node in meta_nodes if node["reached"]}
+    named = {endpoint["address"].lower() for endpoint in endpoints}
+    is_mixed = len(_versions(members)) > 1
+    for member in [member for member in members if member["version"]]:
+        if member["kind"] == "meta":
+            member["version"] = own.get(member["tcp_address"]) or member["version"]
+        elif member["address"].lower() in named:
+            member["version"] = data_nodes.version(member["address"])
+        elif is_mixed:
+            member["version"] = data_nodes.version(member["address"]) or member["version"]
 
 
 def find_leader(params, connect):

@@ -12,9 +12,12 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import LocalReader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -36,6 +39,40 @@ class DataNodes(object):
         self._params = params
         self._members = {member["address"].lower(): member for member in members if member["kind"] == "data"}
         self._named = {node["address"].lower(): node for node in params.get("data_nodes") or ()}
+
+    def reader(self, address):
+        # type: (str) -> LocalReader
+        if address.lower() not in self._members:
+            raise FleetError("{0} is not a data node of the cluster".format(address), reason="server")
+        return LocalReader(connect(self._target(address)), self._members[address.lower()]["id"])
+
+    def version(self, address):
+        # type: (str) -> Optional[str]
+        """Return the version that a node itself reports, or None if it does not respond."""
+        try:
+            return canonical(self._get(address, "/ping").headers.get("X-Influxdb-Version", "")) or None
+        except FleetError:
+            return None
+
+    def with_sizes(self, shards):
+        # type: (List[Found]) -> List[Found]
+        """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None)."""
+        unknown = [(shard["id"], owner) for shard in shards for owner in shard["owners"] if owner["size"] is None]
+        sizes = {address: self._sizes(address) for address in {owner["address"] for _number, owner in unknown}}
+        for number, owner in unknown:
+            size = sizes[owner["address"]].get(number)
+            owner.update(size=size or 0, error=owner["error"] or ("not found" if size is None else None))
+        return shards
+
+    def _sizes(self, address):
+        # type: (str) -> Dict[int, int]
+        """A node that is down has no shards, which is also how later meta nodes report it."""
+        try:
+            return {int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in self.statistics(address, "shard")}
+        except FleetError as error:
+            if error.facts["reason"] != "unreachable":
+                raise
+            return {}
 
     def statistics(self, address, name):
         # type: (str, str) -> List[Found]

@@ -12,7 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -30,7 +30,7 @@ def read_hinted_handoff(params, connect, sleep):
     for number in range(params["looks"]):
         if number:
             sleep(params["interval"])
-        looks = [_look(client, params["node_id"]) for client in clients]
+        looks = [read_queues(client, params["node_id"]) for client in clients]
         held = sum(sum(look["queues"].values()) for look in looks)
         points = [look.pop("points") for look in looks]
         new = any(now > before for now, before in zip(points, earlier))
@@ -41,17 +41,19 @@ def read_hinted_handoff(params, connect, sleep):
     return {"drained": not held and not new, "bytes": held, "data_nodes": nodes}
 
 
-def _look(client, node_id):
-    # type: (Any, int) -> Found
+def read_queues(client, node_id=None):
+    # type: (Any, Optional[int]) -> Found
     """The bytes that a data node keeps, by the number of the node that they are for, and how many points it ever put aside."""
     queues = {}  # type: Dict[str, int]
     points = None
     for row in client.query(QUESTION):
         if row["_name"] == "write":
             points = row.get("pointReqHH")
-        elif node_id in (None, int(row["_tags"]["node"])):
-            name = row["_tags"]["node"]
-            queues[name] = queues.get(name, 0) + row["queueBytes"]
+            continue
+        # The manual of InfluxDB Enterprise 1.2 lists queueDepth only, and no tags.
+        name = (row["_tags"] or {}).get("node", "unknown")
+        if node_id is None or name in (str(node_id), "unknown"):
+            queues[name] = queues.get(name, 0) + row["queueBytes" if "queueBytes" in row else "queueDepth"]
     if points is None:
         raise FleetError(
             "{0} keeps nothing for other nodes, whatever happens to them".format(client.url),

@@ -25,6 +25,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
 OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
 """As a program made with Go lists them in its help."""
 
@@ -34,8 +35,16 @@ def arguments(**options):
     """The arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
     common = connection.arguments(8091)
     shared = {name: common[name] for name in ("host", "port", "ssl", "validate_certs")}
-    shared.update(program={"type": "path", "default": "/usr/bin/influxd-ctl"}, timeout={"type": "int", "default": 86400})
+    shared.update(program=PROGRAM, timeout={"type": "int", "default": 86400})
     return dict(shared, **options)
+
+
+def command_line(params):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the binary with the global options that select a meta node."""
+    address = "{0}:{1}".format(connection.address(params["host"]), params["port"])
+    secure = ["-bind-tls"] + ([] if params["validate_certs"] else ["-k"]) if params["ssl"] else []
+    return [params["program"], "-bind", address] + secure
 
 
 class InfluxdCtl(object):
@@ -45,9 +54,7 @@ class InfluxdCtl(object):
         # type: (Dict[str, Any], Callable[[List[str]], Any], str) -> None
         self._timeout = params["timeout"]
         self._run_command = run_command
-        address = "{0}:{1}".format(connection.address(params["host"]), params["port"])
-        secure = ["-bind-tls"] + ([] if params["validate_certs"] else ["-k"]) if params["ssl"] else []
-        self._program = [params["program"], "-bind", address] + secure
+        self._program = command_line(params)
         # The exit code of its help is 0 for nothing, and that of a wrong option too.
         result = run_command([params["program"], command, "-h"])
         options = OPTION.findall(result.out + result.err)

@@ -11,6 +11,9 @@ __metaclass__ = type
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL, find_leader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import require_redundant
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -32,17 +35,33 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     wanted = params["state"] == "present"
     if wanted == (member is not None):
         return {"changed": False, "member": member}
-    if member:
-        _can_go(member, leader.shards(), params["force"])
+    leader.require_changeable()
+    direct = data_nodes(params, leader.members())
+    if member and not params["force"]:
+        _require_running(member, nodes, direct)
+    if params["kind"] == "data" and member:
+        _require_dispensable(leader, direct, member["address"], params)
     elif params["kind"] == "data":
-        _require_empty(data_nodes(params, leader.members()), params["address"], params["force"])
+        _require_empty(direct, params["address"], params["force"])
+    change = _change(leader, member, params, nodes, connect)
     if check_mode:
         return {"changed": True, "member": None}
-    failure = _attempted(_change(leader, member, params, nodes, connect))
+    return {"changed": True, "member": _confirm(params, connect, member, _attempted(change), sleep)}
+
+
+def _confirm(params, connect, member, failure, sleep):
+    # type: (Found, Callable[[Found], Any], Optional[Found], Optional[FleetError], Callable[[float], Any]) -> Optional[Found]
+    """Wait until the metadata shows the change, and return the member. member: as before the change. failure: of the request."""
+    wanted = member is None
     for _look in range(LOOKS):
-        member = _find(find_leader(params, connect)[0], params)
+        try:
+            member = _find(find_leader(params, connect)[0], params)
+        except FleetError as error:
+            # Removing the leader starts an election.
+            if error.facts["reason"] != "no-leader":
+                raise
         if wanted == (member is not None):
-            return {"changed": True, "member": member}
+            return member
         if failure:
             raise failure
         sleep(PAUSE)
@@ -56,7 +75,10 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
 
 def _find(leader, params):
     # type: (Any, Found) -> Optional[Found]
-    named = [member for member in leader.members() if member["kind"] == params["kind"]]
+    members = leader.members()
+    if not members:
+        raise FleetError("The meta node shows no members, so it has lost its quorum", remedy="run again", reason="no-leader")
+    named = [member for member in members if member["kind"] == params["kind"]]
     return next((member for member in named if member["address"].lower() == params["address"].lower()), None)
 
 
@@ -67,7 +89,7 @@ def _change(leader, member, params, nodes, connect):
         return lambda: leader.add(params["kind"], params["address"])
     if member["kind"] == "data" or params["force"]:
         return lambda: leader.remove(member, params["force"])
-    own = [node for node in nodes if node["reached"] and node["raft_address"] == member["tcp_address"]]
+    own = _endpoints(member, nodes)
     if not own:
         raise FleetError(
             "{0} is none of the meta nodes that answer".format(member["address"]),
@@ -75,7 +97,12 @@ def _change(leader, member, params, nodes, connect):
             "name all of them; set force where it is gone for good",
             reason="unreachable",
         )
-    return connect(dict(params, host=own[0]["host"], port=own[0]["port"])).leave
+    return lambda: connect(dict(params, host=own[0]["host"], port=own[0]["port"])).remove(member, False)
+
+
+def _endpoints(member, meta_nodes):
+    # type: (Found, List[Found]) -> List[Found]
+    return [node for node in meta_nodes if node["reached"] and node["raft_address"] == member["tcp_address"]]
 
 
 def _attempted(change):
@@ -111,22 +138,33 @@ def _require_empty(nodes, address, force):
         )
 
 
-def _can_go(member, shards, force):
-    # type: (Found, List[Found], bool) -> None
-    """Refuse what would lose data, or leave half of it done."""
-    last = [shard for shard in shards if [owner["id"] for owner in shard["owners"]] == [member["id"]]]
-    lost = sorted({shard["database"] for shard in last if shard["database"] != INTERNAL})
-    if member["kind"] == "data" and lost:
+def _require_running(member, meta_nodes, nodes):
+    # type: (Found, List[Found], Any) -> None
+    """Gossip forgets running members for seconds, so a member without a version is queried directly."""
+    if member["version"] or (nodes.version(member["address"]) if member["kind"] == "data" else _endpoints(member, meta_nodes)):
+        return
+    raise FleetError(
+        "{0} reports no version and does not respond".format(member["address"]),
+        remedy="start it, or set force if it is gone for good",
+        reason="member-silent",
+    )
+
+
+def _require_dispensable(leader, nodes, address, params):
+    # type: (Any, Any, str, Found) -> None
+    """Refuse to remove a data node that alone holds some values, in a shard or in its hinted handoff queues."""
+    shards = [shard for shard in leader.shards() if shard["database"] != INTERNAL]
+    owned = [shard["id"] for shard in shards if any(owner["address"] == address for owner in shard["owners"])]
+    require_redundant(leader, nodes, address, owned, params["accept"], params["force"])
+    try:
+        queues = read_queues(nodes.reader(address).client)["queues"]
+    except FleetError:
+        if params["force"] or ACCEPT_PARTIAL in params["accept"]:
+            return
+        raise
+    if any(queues.values()):
         raise FleetError(
-            "{0} has the only copy of {1} shards, in {2}".format(member["address"], len(last), some(lost)),
-            "another copy of each, for the cluster would forget them without a word",
-            "copy them to other data nodes first (influxd-ctl copy-shard), or remove them",
-            reason="last-copy",
-        )
-    if member["version"] is None and not force:
-        raise FleetError(
-            "{0} does not tell its release, so that it is down or was just started".format(member["address"]),
-            "a member that can be told to leave",
-            "start it, or wait; set force where it is gone for good",
-            reason="member-silent",
+            "{0} has writes for other nodes in its hinted handoff queues".format(address),
+            remedy="take it out of the load balancers, and wait until they are empty (influxdb_hinted_handoff_info)",
+            reason="handoff-waiting",
         )

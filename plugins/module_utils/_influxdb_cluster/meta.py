@@ -52,6 +52,8 @@ def spec(**options):
 class MetaNode(object):
     """One meta node. session is what requests calls so; clock is time.time or what a test puts in its place."""
 
+    _version = None  # type: Optional[str]
+
     def __init__(self, params, session=None, clock=time.time):
         # type: (Dict[str, Any], Any, Any) -> None
         self.url = connection.base_url(params)
@@ -72,6 +74,7 @@ class MetaNode(object):
                 "raft_address": found["raftAddr"],
                 "leader": found["leader"] or None,
                 "peers": sorted(found["peers"] or []),
+                "version": _version(self._version),
             }
 
     def members(self):
@@ -81,47 +84,13 @@ class MetaNode(object):
             found = self._get("/show-cluster")
             members = [_member("meta", row, row["addr"], row["addr"]) for row in found["meta"] or []]
             members += [_member("data", row, row["tcpAddr"], row["httpAddr"]) for row in found["data"] or []]
-            return sorted(members, key=lambda member: member["id"])
+            return sorted(members, key=lambda member: member["id"] or 0)
 
     def shards(self):
         # type: () -> List[Found]
         """All shards, sorted by id, with what each owner says of its copy."""
         with self._understood("/show-shards"):
             return sorted([_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"])
-
-    def add(self, kind, address):
-        # type: (str, str) -> None
-        """Add a member, as influxd-ctl add-meta and add-data do. Only the leader does it."""
-        self._send("POST", {"meta": "/join", "data": "/add-data"}[kind], {"addr": address})
-
-    def remove(self, member, force):
-        # type: (Found, bool) -> None
-        """Remove another member, as influxd-ctl remove-meta -force and remove-data do. force: though it is down."""
-        if member["kind"] == "data":
-            self._send("POST", "/remove-data", {"addr": member["address"], "force": str(force).lower()})
-        else:
-            form = {"httpAddr": member["address"], "tcpAddr": member["tcp_address"], "force": str(force).lower()}
-            self._send("POST", "/remove", form)
-
-    def leave(self):
-        # type: () -> None
-        """Have this meta node leave its cluster, as influxd-ctl remove-meta does."""
-        self._send("POST", "/leave", {})
-
-    def copy_shard(self, shard, source, destination):
-        # type: (int, str, str) -> None
-        """Copy a shard between data nodes, as influxd-ctl copy-shard does. It takes as long as the copy does."""
-        self._send("POST", "/copy-shard", {"src": source, "dest": destination, "shard": str(shard)})
-
-    def remove_shard(self, shard, source):
-        # type: (int, str) -> None
-        """Remove a data node's copy of a shard, as influxd-ctl remove-shard does."""
-        self._send("POST", "/remove-shard", {"src": source, "shard": str(shard)})
-
-    def truncate_shards(self, delay):
-        # type: (int) -> None
-        """Have new points go to new shards after so many seconds, as influxd-ctl truncate-shards does."""
-        self._send("POST", "/truncate-shards", {"delay": "{0}s".format(delay)})
 
     def _get(self, path):
         # type: (str) -> Any
@@ -142,6 +111,7 @@ class MetaNode(object):
             response = self._session.request(
                 method, self.url + path, data=form, headers=self._token(), timeout=self._params["timeout"], allow_redirects=False
             )
+        self._version = response.headers.get("X-Influxdb-Version")
         return response.status_code, to_text(response.content, errors="surrogate_or_replace")
 
     def _token(self):
@@ -184,13 +154,14 @@ def _member(kind, row, address, http_address):
     # type: (str, Found, str, str) -> Found
     """address: what influxd-ctl calls the member. Its version comes by gossip, and is blank for a while after a start."""
     return {
-        "id": int(row["id"]),
+        # Early versions of InfluxDB Enterprise document no id for meta nodes.
+        "id": int(row["id"]) if kind == "data" or "id" in row else None,
         "kind": kind,
         "address": address,
         "http_address": http_address,
         "https": row.get("httpScheme") == "https",
         "tcp_address": row["tcpAddr"],
-        "version": None if row["version"] in ("", "unknown") else canonical(row["version"]),
+        "version": _version(row.get("version")),
     }
 
 
@@ -204,24 +175,30 @@ def _shard(row):
         "group": int(row["shard-group-id"]),
         "start": row["start-time"],
         "end": row["end-time"],
-        "expires": _time(row["expire-time"]),
-        "truncated": _time(row["truncated-at"]),
-        "owners": sorted([_owner(owner) for owner in row["owners"] or []], key=lambda owner: owner["id"]),
+        "expires": _time(row.get("expire-time")),
+        "truncated": _time(row.get("truncated-at")),
+        "owners": sorted([_owner(owner) for owner in row.get("owners") or []], key=lambda owner: owner["id"]),
     }
 
 
 def _owner(row):
     # type: (Found) -> Found
+    """Early versions of InfluxDB Enterprise report only id and address. The size is None then."""
     return {
         "id": int(row["id"]),
         "address": row["tcpAddr"],
-        "state": row["state"] or None,
-        "modified": _time(row["last-modified"]),
-        "size": row["size"],
-        "error": row["err"] or None,
+        "state": row.get("state") or None,
+        "modified": _time(row.get("last-modified")),
+        "size": row.get("size"),
+        "error": row.get("err") or None,
     }
 
 
+def _version(text):
+    # type: (Optional[str]) -> Optional[str]
+    return canonical(text) if text and text != "unknown" else None
+
+
 def _time(text):
-    # type: (str) -> Optional[str]
-    return None if text == NO_TIME else text
+    # type: (Optional[str]) -> Optional[str]
+    return None if not text or text == NO_TIME else text

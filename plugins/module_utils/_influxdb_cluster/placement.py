@@ -34,21 +34,19 @@ def is_closed(shard, now):
 
 def is_cold(shard, now):
     # type: (Found, str) -> bool
-    """Say whether a shard can be copied: it is closed, and its copies are whole files without deletions."""
-    return is_closed(shard, now) and all(copy["state"] == "cold" for copy in readable(shard))
+    """Say whether a shard can be copied: it is closed, and its copies are whole files without deletions, as far as is known."""
+    return is_closed(shard, now) and all(copy["state"] in ("cold", None) for copy in readable(shard))
 
 
 class Placement(object):
     """Plans step by step, and knows what each data node will hold then.
 
     shards are those that can be read, as influxdb_cluster_info returns them. data_nodes are the addresses of all data nodes. room has the
-    bytes that may still be filled on each of them, and is empty where nobody knows. deferred has the (shard id, address) of replicas that
-    await removal; they must not be overwritten.
+    bytes that may still be filled on each of them, and is empty where nobody knows.
     """
 
-    def __init__(self, shards, data_nodes, room, now, deferred=()):
-        # type: (List[Found], List[str], Dict[str, int], str, Any) -> None
-        self._deferred = set(deferred)
+    def __init__(self, shards, data_nodes, room, now):
+        # type: (List[Found], List[str], Dict[str, int], str) -> None
         self.steps = []  # type: List[Found]
         self.without_room = []  # type: List[Found]
         self.held = dict.fromkeys(data_nodes, 0)  # type: Dict[str, int]
@@ -123,8 +121,7 @@ class Placement(object):
         # type: (str, Found) -> bool
         """Say whether a data node lacks a shard, and has room for it."""
         size = readable(shard)[0]["size"]
-        has_it = node in self._owners[shard["id"]] or (shard["id"], node) in self._deferred
-        return not has_it and size <= self._room.get(node, size)
+        return node not in self._owners[shard["id"]] and size <= self._room.get(node, size)
 
     def _plan(self, action, shard, copy, node):
         # type: (str, Found, Found, Optional[str]) -> None

@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
     find_leader,
     read_cluster,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import (
     MOVE,
     Placement,
@@ -30,7 +31,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
     is_cold,
     readable,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import difference, truncate
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
+    ACCEPT_DIFFERENT,
+    remove_replica,
+    require_redundant,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import compare_all
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import copy_of, reject_bad_copy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import truncate
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -51,14 +60,19 @@ SLOWEST = 1000000
 """Bytes in a second. A copy that takes longer counts as stuck."""
 ATTEMPTS = 2
 """A first copy may meet what an interrupted one left on the data node, which goes away with it."""
+REPAIR = (
+    "wait until the hinted handoff queues are empty; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, "
+    "state absent) and run again, which copies the shard"
+)
 
 
 class Rebalance(object):
     """One run. connect makes a MetaNode out of the module's parameters and one address; tell gets the progress."""
 
-    def __init__(self, params, connect, tell, clock=time.time, sleep=time.sleep):
-        # type: (Found, Callable[[Found], Any], Callable[[Found], Any], Callable[[], float], Callable[[float], Any]) -> None
+    def __init__(self, params, connect, tell, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
+        # type: (Found, Callable[[Found], Any], Callable[[Found], Any], Callable[[], float], Callable[[float], Any], Any) -> None
         self._params = params
+        self._data_nodes = data_nodes
         self._connect = connect
         self._tell = tell
         self._clock = clock
@@ -70,8 +84,6 @@ class Rebalance(object):
         self._bytes = {"done": 0, "left": 0}
         self._vain = Counter()  # type: Counter[int]
         self._room = dict(params["room"] or {})
-        # Replicas that the caller removes after its comparison: (shard id, address).
-        self._deferred = []  # type: List[Tuple[int, str]]
 
     def run(self, check_mode):
         # type: (bool) -> Found
@@ -80,6 +92,9 @@ class Rebalance(object):
         truncated = self._truncate(cluster, check_mode)
         placement = self._place(cluster)
         plan = placement.steps
+        self._changed = bool(truncated)
+        if plan:
+            find_leader(self._params, self._connect)[0].require_changeable()
         while placement.steps and not check_mode:
             ready = self._ready(placement)
             if ready:
@@ -92,14 +107,14 @@ class Rebalance(object):
             cluster = self._look()
             placement = self._place(cluster)
         return {
-            "changed": bool(truncated or self._changed or (check_mode and self._ready(placement))),
+            "changed": bool(self._changed or (check_mode and self._ready(placement))),
             "truncated": truncated,
             "plan": [_shown(step) for step in plan],
             "left": [_shown(step) for step in placement.steps],
-            "deferred": [{"shard": shard, "address": address} for shard, address in self._deferred],
             "without_room": [shard["id"] for shard in placement.without_room],
             "unread": _unread(cluster["shards"]),
             "data_nodes": placement.held,
+            "comparison": self._verify(cluster) if self._params["compare"] and not check_mode else None,
         }
 
     def _now(self):
@@ -110,11 +125,18 @@ class Rebalance(object):
     def _look(self):
         # type: () -> Found
         """The cluster, if all of it is there. During an upgrade it is not, and the next restart would cut a copy off."""
-        cluster = read_cluster(dict(self._params, shards=True, patience=SILENCE), self._connect, self._clock, self._sleep)
-        why = _not_whole(cluster)
-        if why:
-            raise why
-        return cluster
+        params = dict(self._params, shards=True, patience=SILENCE)
+        end = self._clock() + PAUSE
+        while True:
+            cluster = read_cluster(params, self._connect, self._clock, self._sleep, self._data_nodes)
+            self._data_nodes(params, cluster["members"]).with_sizes(cluster["shards"])
+            why = _not_whole(cluster)
+            if not why:
+                return cluster
+            if self._clock() >= end:
+                raise why
+            # A replica is also "not found" while its owner is slow to respond, or before the first write has reached it.
+            self._sleep(TOLD)
 
     def _truncate(self, cluster, check_mode):
         # type: (Found, bool) -> List[int]
@@ -128,7 +150,7 @@ class Rebalance(object):
         ]
         if not outgrown or not self._params["truncate"]:
             return []
-        return list(truncate(self._params, self._connect, check_mode, self._now())["shards"])
+        return list(truncate(self._params, self._connect, check_mode, self._now(), self._data_nodes)["shards"])
 
     def _place(self, cluster):
         # type: (Found) -> Placement
@@ -137,19 +159,13 @@ class Rebalance(object):
         unknown = [node for node in data_nodes if self._room and node not in self._room]
         if unknown:
             raise FleetError("room lacks {0}".format(some(unknown)), "all data nodes, or none", "add them", reason="room")
-        shards = [self._without_deferred(shard) for shard in _own(cluster)]
-        placement = Placement([shard for shard in shards if readable(shard)], data_nodes, self._room, self._now(), self._deferred)
+        placement = Placement([shard for shard in _own(cluster) if readable(shard)], data_nodes, self._room, self._now())
         placement.complete()
         if self._params["remove"]:
             placement.even_out()
         sizes = [step["source"]["size"] for step in placement.steps if step["destination"]]
         self._shards["left"], self._bytes["left"] = len(sizes), sum(sizes)
         return placement
-
-    def _without_deferred(self, shard):
-        # type: (Found) -> Found
-        """Return the shard as it will be once the deferred replicas are removed."""
-        return dict(shard, owners=[owner for owner in shard["owners"] if (shard["id"], owner["address"]) not in self._deferred])
 
     def _ready(self, placement):
         # type: (Placement) -> List[Found]
@@ -161,35 +177,41 @@ class Rebalance(object):
         """Copy for a while, look at what became of it, and only then remove what is no longer wanted."""
         copied, errors = self._copy([step for step in steps if step["destination"]])
         leader = find_leader(self._params, self._connect)[0]
-        shards = {shard["id"]: shard for shard in leader.shards()}
+        nodes = self._data_nodes(self._params, leader.members())
+        shards = nodes.with_sizes(leader.shards())
         removals = [step for step in steps if not step["destination"]]
         for step in copied:
-            why = difference(shards[step["shard"]["id"]], step["source"], step["destination"])
+            why = reject_bad_copy(leader, nodes, shards, (step["shard"]["id"], step["source"], step["destination"]))
             if why:
-                # Queries would be answered out of it.
-                self._remove(leader, shards[step["shard"]["id"]], step["destination"])
                 self._vain[step["shard"]["id"]] += 1
-                if self._vain[step["shard"]["id"]] == ATTEMPTS:
-                    remedy = "stop writing and deleting points of that time, and run again; this copy was removed"
-                    errors.append(FleetError(why, "a copy like the one it was made of", remedy, reason="copy-differs"))
+                if self._vain[step["shard"]["id"]] >= ATTEMPTS:
+                    remedy = "stop writing and deleting points of that time, and run again"
+                    errors.append(FleetError(why, "a replica equal to its source", remedy, reason="copy-differs"))
             elif step["action"] == MOVE:
                 removals.append(step)
-        for step in removals:
-            if self._params.get("defer_removal"):
-                self._deferred.append((step["shard"]["id"], step["source"]["address"]))
-            else:
-                self._remove(leader, shards[step["shard"]["id"]], step["source"]["address"])
+        for address in sorted({step["source"]["address"] for step in removals}):
+            self._remove(leader, nodes, address, [step["shard"]["id"] for step in removals if step["source"]["address"] == address])
         if errors:
             raise errors[0]
 
-    def _remove(self, leader, shard, address):
-        # type: (Any, Found, str) -> None
-        """Remove a copy, where others are left: somebody else may have removed them meanwhile."""
-        left = [owner for owner in shard["owners"] if owner["address"] != address]
-        if len(left) < len(shard["owners"]) and not all(owner["error"] for owner in left):
-            leader.remove_shard(shard["id"], address)
-            shard["owners"] = left
+    def _remove(self, leader, nodes, address, planned):
+        # type: (Any, Any, str, List[int]) -> None
+        """Remove a node's replicas of the planned shards, unless somebody else has removed them or all others meanwhile."""
+        numbers = [one["id"] for one in leader.shards() if one["id"] in planned and copy_of(one, address) and len(one["owners"]) > 1]
+        require_redundant(leader, nodes, address, numbers)
+        for number in numbers:
+            remove_replica(leader, number, address)
             self._changed = True
+
+    def _verify(self, cluster):
+        # type: (Found) -> Found
+        """Compare all replicas, whether or not this run changed any: an earlier run may have failed or been killed."""
+        record = compare_all(self._data_nodes(self._params, cluster["members"]), _own(cluster), self._sleep)
+        why = objection(record, self._params["accept"])
+        if why:
+            reason, remedy = (ACCEPT_DIFFERENT, REPAIR) if record["differences"] else ("replica-unread", None)
+            raise FleetError(why, remedy=remedy, reason=reason, comparison=record, changed=self._changed)
+        return record
 
     def _copy(self, steps):
         # type: (List[Found]) -> Tuple[List[Found], List[FleetError]]
@@ -263,8 +285,7 @@ def _not_whole(cluster):
         return FleetError(
             "Data nodes lack shards of which others have copies: {0}".format(some(lost)),
             "each copy where the metadata has it",
-            "wait where a data node was started just now; else remove these copies with influxdb_cluster_shard (state absent), and run "
-            "again, which copies them anew",
+            "wait if a data node has just started; otherwise restore each with influxdb_cluster_shard (state present), and run again",
             reason="copy-lost",
         )
     return None

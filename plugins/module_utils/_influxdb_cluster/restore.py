@@ -112,7 +112,7 @@ def _wait(wanted, meta, sleep):
     """A meta node that does not lead learns of the shards a little later."""
     for _look in range(LOOKS):
         # Without an owner, or without points on one, a shard answers no query.
-        whole = [shard for shard in meta.shards() if shard["owners"] and all(owner["size"] for owner in shard["owners"])]
+        whole = [shard for shard in meta.shards() if shard["owners"] and all(owner["size"] != 0 for owner in shard["owners"])]
         lost = missing(wanted, whole)
         if not lost:
             return

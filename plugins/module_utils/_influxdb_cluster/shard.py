@@ -2,68 +2,88 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies of shards are made and removed, and shards are closed for new points, without what the meta nodes would do to data."""
+"""Copies a shard to a data node, or removes a replica, with the checks that the meta nodes leave out."""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import is_closed, readable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
+    remove_replica,
+    require_redundant,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def set_copy(params, connect, check_mode):
-    # type: (Found, Callable[[Found], Any], bool) -> Found
-    """What influxdb_cluster_shard returns. connect makes a MetaNode out of the module's parameters and one address."""
+def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
+    # type: (Found, Callable[[Found], Any], bool, str, Any) -> Found
+    """Return the result of influxdb_cluster_shard. now: RFC3339 in UTC."""
     leader = find_leader(params, connect)[0]
-    shard = _find(leader.shards(), params["shard"])
-    own = copy_of(shard, params["address"])
-    copied = params["state"] == "present"
-    if copied == (own is not None):
+    nodes = data_nodes(params, leader.members())
+    [shard] = nodes.with_sizes([_find(leader.shards(), params["shard"])])
+    own, wanted = copy_of(shard, params["address"]), params["state"] == "present"
+    if wanted and own and _is_lost(nodes, shard, own):
+        own = None
+    if wanted == (own is not None):
         return {"changed": False, "shard": shard}
-    source = _source(shard, params["source"]) if copied else None
-    if not copied and len(shard["owners"]) == 1:
-        raise _refusal(
-            "last-copy",
-            "{0} has the only copy of shard {1}, of {2}".format(params["address"], shard["id"], shard["database"]),
-            "another copy, for the cluster would forget the shard without a word",
-            "copy it to another data node first",
-        )
-    if check_mode:
-        return {"changed": True, "shard": shard}
-    if source:
-        leader.copy_shard(shard["id"], source["address"], params["address"])
+    leader.require_changeable()
+    if own:
+        require_redundant(leader, nodes, own["address"], [shard["id"]], params["accept"])
+        if not check_mode:
+            remove_replica(leader, shard["id"], own["address"])
     else:
-        leader.remove_shard(shard["id"], params["address"])
-    shard = _find(leader.shards(), params["shard"])
-    why = source and difference(shard, source, params["address"])
+        source = _source(shard, params["source"], now)
+        if not check_mode:
+            leader.copy_shard(shard["id"], source["address"], params["address"])
+            why = reject_bad_copy(leader, nodes, nodes.with_sizes(leader.shards()), (shard["id"], source, params["address"]))
+            if why:
+                raise FleetError(why, "a replica equal to its source", "run again", reason="copy-differs")
+    return {"changed": True, "shard": _find(leader.shards(), params["shard"])}
+
+
+def _is_lost(nodes, shard, owner):
+    # type: (Any, Found, Found) -> bool
+    """Say whether an owner lacks a shard that others have. It must confirm that itself, because a copy overwrites its files."""
+    if not owner["error"] or not readable(shard):
+        return False
+    return all(int(row["tags"]["id"]) != shard["id"] for row in nodes.statistics(owner["address"], "shard"))
+
+
+def reject_bad_copy(leader, nodes, shards, copy):
+    # type: (Any, Any, List[Found], Tuple[int, Found, str]) -> Optional[str]
+    """Return why a new replica is not equal to its source, or None. copy: shard id, the source before the copy, and the destination.
+
+    A bad replica is removed, because it would serve queries. It stays if its source is gone, because it may be all that is left.
+    """
+    number, source, address = copy
+    shard = _find(shards, number)
+    new, origin = copy_of(shard, address), copy_of(shard, source["address"])
+    if new is None:
+        return "Shard {0} was not copied to {1}".format(number, address)
+    if origin is None or origin["error"]:
+        return "The new replica of shard {0} on {1} is unverified: its source cannot be read".format(number, address)
+    if source["state"]:
+        why = _file_difference(number, source, origin, new)
+    else:
+        pairs = [Pair(number, origin["address"], new["address"]), Pair(number, new["address"], origin["address"])]
+        found = Comparison(nodes, shards).run(pairs)
+        if found.unread:
+            return "The new replica of shard {0} on {1} is unverified: {2}".format(number, address, min(found.unread.values()))
+        why = min(found.lacks.values()) if found.lacks else None
     if why:
-        # Queries would be answered out of it.
-        leader.remove_shard(shard["id"], params["address"])
-        raise FleetError(why, "a copy like the one it was made of", "run again; this one was removed", reason="copy-differs")
-    return {"changed": True, "shard": shard}
-
-
-def truncate(params, connect, check_mode, now):
-    # type: (Found, Callable[[Found], Any], bool, str) -> Found
-    """What influxdb_cluster_truncate returns. now: the time as the meta nodes write it (2026-10-26T00:00:00Z)."""
-    leader = find_leader(params, connect)[0]
-    current = [shard["id"] for shard in leader.shards() if shard["end"] > now and not shard["truncated"]]
-    if current and not check_mode:
-        leader.truncate_shards(params["delay"])
-        left = [shard["id"] for shard in leader.shards() if shard["id"] in current and not shard["truncated"]]
-        if left:
-            raise FleetError(
-                "Shards {0} are as they were".format(some(left)), "all to be truncated", "see the log of the meta nodes", reason="server"
-            )
-    return {"changed": bool(current), "shards": current}
+        remove_replica(leader, number, new["address"])
+    return why and why + "; the new replica was removed"
 
 
 def _find(shards, number):
@@ -80,8 +100,8 @@ def copy_of(shard, address):
     return next((owner for owner in shard["owners"] if owner["address"].lower() == address.lower()), None)
 
 
-def _source(shard, address):
-    # type: (Found, Optional[str]) -> Found
+def _source(shard, address, now):
+    # type: (Found, Optional[str], str) -> Found
     """The copy to be copied: the one that was named, or the largest. What is written meanwhile would be missing in the new one."""
     copies = sorted((owner for owner in shard["owners"] if not owner["error"]), key=lambda owner: owner["size"])
     found = copy_of(shard, address) if address else (copies or [None])[-1]
@@ -92,7 +112,7 @@ def _source(shard, address):
             "a data node that is up and has the shard",
             "see its owners (influxdb_cluster_info)",
         )
-    if found["state"] != "cold":
+    if not (found["state"] == "cold" if found["state"] else is_closed(shard, now)):
         raise _refusal(
             "shard-hot",
             "Shard {0} is written, or was until some minutes ago".format(shard["id"]),
@@ -102,20 +122,16 @@ def _source(shard, address):
     return found
 
 
-def difference(shard, source, address):
-    # type: (Found, Found, str) -> Optional[str]
-    """Say why a new copy counts for nothing, or return None where it does. source: the owner that it was made of, as it was before.
-
-    A cold shard has whole files only, which are copied as they are. What is written or deleted meanwhile is missing in the copy.
-    """
-    copy, now = copy_of(shard, address), copy_of(shard, source["address"])
-    what = "The copy of shard {0} on {1}".format(shard["id"], address)
-    if copy is None or copy["error"]:
-        return "{0} cannot be read ({1})".format(what, copy["error"] if copy else "it has none")
-    if now is None or (now["state"], now["modified"]) != (source["state"], source["modified"]):
+def _file_difference(number, before, source, copy):
+    # type: (int, Found, Found, Found) -> Optional[str]
+    """A cold shard has only complete files, which are copied as they are. before and source: the source before and after the copy."""
+    what = "The copy of shard {0} on {1}".format(number, copy["address"])
+    if copy["error"]:
+        return "{0} cannot be read ({1})".format(what, copy["error"])
+    if (source["state"], source["modified"]) != (before["state"], before["modified"]):
         return "{0} lacks what was changed on {1} while it was made".format(what, source["address"])
-    if copy["size"] != source["size"]:
-        return "{0} has {1} bytes, and that on {2} {3}".format(what, copy["size"], source["address"], source["size"])
+    if copy["size"] != before["size"]:
+        return "{0} has {1} bytes, and that on {2} {3}".format(what, copy["size"], source["address"], before["size"])
     return None
 
 

@@ -37,7 +37,8 @@ REFUSAL = re.compile("partial write: |nil shard group|field type conflict")
 """Errors that are about the points, although a data node may report them with status 500."""
 TOO_FEW = "partial write"
 """What a data node says where some of them stored it (observed)."""
-FAILURES = "SHOW STATS FOR 'coordinator'"
+FAILURES = "SHOW STATS FOR 'coordinator'; SHOW STATS FOR 'cluster'"
+"""InfluxDB Cluster has writeShardFail in the first, InfluxDB Enterprise in the second."""
 
 FULL = re.compile("no space left on device|disk quota exceeded|read-only file system")
 """What is in the answer of a server that cannot write to its disk. Once there is room, it goes on to refuse points of the same shards

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster, number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import PATHS
@@ -23,7 +23,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     unfinished,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurped
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse as parse_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 Facts = Mapping[str, Any]
@@ -38,9 +37,6 @@ CONFIGURATIONS: Mapping[str, str] = {
     DATA: influxdb_settings.PACKAGED_PATH,
 }
 """Where the packages have the configuration of each kind of node."""
-
-OPEN_SERIES = ((1, 0), (1, 1), (1, 2))
-"""The open InfluxDB Cluster counts its own releases, all made of InfluxDB 1.8. InfluxDB Enterprise 1.2 was made of InfluxDB 1.2."""
 
 METADATA_SINCE = (1, 2)
 """InfluxDB Enterprise before this release does not read the metadata that later ones write (InfluxDB Enterprise 1.2, Upgrading)."""
@@ -137,9 +133,7 @@ def _settings(look: Facts, text: str, installed: str, path: str) -> dict[str, An
 
 def product(node: Facts) -> str:
     """Return which of the two products a node is of, by its release."""
-    version = parse_version(node["installed"])
-    is_open = version is not None and version.base >= (1, 8) and version.enterprise[:2] in OPEN_SERIES
-    return "influxdb_cluster" if is_open else "influxdb_enterprise"
+    return "influxdb_cluster" if is_open_cluster(node["installed"]) else "influxdb_enterprise"
 
 
 def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
@@ -152,6 +146,21 @@ def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str,
 def addresses(found: Sequence[Facts], kind: str) -> list[dict[str, Any]]:
     """Return where the nodes of one kind answer."""
     return [one["address"] for one in found if one["kind"] == kind]
+
+
+def endpoints(found: Sequence[Facts]) -> list[dict[str, Any]]:
+    """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
+    return [
+        {**one["address"], "address": one["member"]["address"], "ssl": one["settings"]["http"]["https"]}
+        for one in found
+        if one["kind"] == DATA and one.get("member")
+    ]
+
+
+def started_uniform(found: Sequence[Facts]) -> bool:
+    """Say whether the run found one version installed on all data nodes, and no interrupted change."""
+    data = [one for one in found if one["kind"] == DATA]
+    return len({one["installed"] for one in data}) == 1 and not any(one["resume"] for one in data)
 
 
 def speaks_https(found: Sequence[Facts], kind: str) -> bool:
@@ -244,7 +253,12 @@ def runs(node: Facts, version: str) -> bool:
 
 def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return how node_swap asks the server, on the node itself, whether it serves. A meta node tells its release to the others only."""
-    return influxdb.ready(node, version if node["kind"] == DATA else "", timeout)
+    if node["kind"] == DATA:
+        return influxdb.ready(node, version, timeout)
+    probe = influxdb.ready(node, "", timeout)
+    # The manual of InfluxDB Enterprise has no /ping for meta nodes.
+    status = {**probe, "url": probe["url"].removesuffix("/ping") + "/status"}
+    return probe if product(node) == "influxdb_cluster" else status
 
 
 def folders(node: Facts) -> list[str]:

@@ -10,10 +10,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.moving import members_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.moving import data_nodes, members_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import amount, size
 
 Facts = Mapping[str, Any]
@@ -25,6 +25,22 @@ FILLED = 0.9
 def meta_nodes(cluster: Facts) -> list[dict[str, Any]]:
     """Return where the meta nodes answer, by the result of influxdb_cluster_info for all nodes."""
     return [{"host": node["host"], "port": node["port"]} for node in cluster["meta_nodes"] if node["reached"]]
+
+
+def endpoints(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
+    """Return the option data_nodes of the cluster modules."""
+    members = [member for member in cluster["members"] if member["kind"] == DATA]
+    reached = data_nodes(cluster, hosts, hostvars)
+    return [
+        {"address": member["address"], "host": one["host"], "port": one["port"]}
+        for member, one in zip(members, reached, strict=True)
+    ]
+
+
+def accepted(accept: str | Sequence[str]) -> list[str]:
+    """Return the ids in fleet_accept that apply to a rebalance."""
+    names = [name.strip() for name in (accept.split(",") if isinstance(accept, str) else accept)]
+    return [name for name in names if name in (ACCEPT_FUTURE, ACCEPT_PARTIAL)]
 
 
 def room(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, int]:
@@ -64,18 +80,6 @@ def _line(step: Facts) -> str:
     return f"{step['action']} {what}: {where}"
 
 
-def comparison(baseline: Facts, results: Sequence[Facts]) -> dict[str, Any]:
-    """Merge the results of influxdb_fingerprint for all data nodes into one comparison record."""
-    records = [(result["item"]["host"], query_record(baseline, result)) for result in results]
-    return {
-        **max(
-            (record for _host, record in records), key=lambda record: (bool(record["differences"]), bool(gaps(record)))
-        ),
-        "differences": [f"{host}: {one}" for host, record in records for one in record["differences"]],
-        "skipped": [f"{host}: {gap}" for host, record in records for gap in gaps(record)],
-    }
-
-
 def outcome(result: Facts) -> list[str]:
     """Return what is left to be done, and what each data node has without that."""
     lines = []
@@ -91,6 +95,9 @@ def outcome(result: Facts) -> list[str]:
         lines.append(
             f"Not looked at, as their data nodes show no shard at all: {some(result['unread'])}. Run again once these are up."
         )
+    if record := result.get("comparison"):
+        gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])
+        lines.append(f"{record['sentence']}: no differences.{gaps}")
     return [*lines, *_held(result)]
 
 

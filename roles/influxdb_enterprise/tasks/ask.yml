@@ -5,6 +5,7 @@
   dbfleet.upgrade.influxdb_cluster_info:
     meta_nodes: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('addresses', 'meta') }}"
     ssl: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('speaks_https', 'meta') }}"
+    data_nodes: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('endpoints') }}"
     validate_certs: "{{ influxdb_enterprise_validate_certs }}"
     ca_path: "{{ influxdb_enterprise_ca_path or omit }}"
     username: "{{ influxdb_enterprise_admin_user or omit }}"

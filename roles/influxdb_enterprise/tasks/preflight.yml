@@ -40,7 +40,8 @@
   when:
     - influxdb_enterprise_node.kind == 'data'
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
-    - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
+    - influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('started_uniform')
+    - "'error' not in fleet_findings | map(attribute='severity')"
     - influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('unproved') | length > 0
 
 - name: Check for the upgrade

@@ -27,7 +27,7 @@
 # before that run counts then.
 - name: See whether all data nodes have one release
   ansible.builtin.set_fact:
-    influxdb_enterprise_is_uniform: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform') }}"
+    influxdb_enterprise_is_uniform: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('started_uniform') }}"
 
 - name: Copy configuration, unit and environment files and the metadata folder
   dbfleet.upgrade.node_copies:

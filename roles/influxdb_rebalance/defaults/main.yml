@@ -7,3 +7,4 @@ influxdb_rebalance_copies: 2
 influxdb_rebalance_compare: true
 influxdb_rebalance_data_dir: /var/lib/influxdb/data
 influxdb_rebalance_ssl: false
+influxdb_rebalance_method: auto

@@ -14,7 +14,7 @@ argument_specs:
       influxdb_rebalance_truncate:
         description:
           - Close the current shards where later ones would have more copies, or where a data node has no shard yet.
-          - Set this to V(false) where points with future times are written.
+          - Future-dated points block this. Set it to V(false) then, or add C(future-points) to C(fleet_accept).
         type: bool
         default: true
       influxdb_rebalance_wait:
@@ -26,7 +26,7 @@ argument_specs:
         type: int
         default: 2
       influxdb_rebalance_compare:
-        description: Compare the data nodes on every run, and remove replicas only after a complete comparison without differences.
+        description: Compare every value of all replicas at the end of each run. A replica is compared before its removal in any case.
         type: bool
         default: true
       influxdb_rebalance_data_dir:
@@ -37,3 +37,10 @@ argument_specs:
         description: Whether the meta nodes speak HTTPS. What data nodes speak, they tell.
         type: bool
         default: false
+      influxdb_rebalance_method:
+        description:
+          - How changes are sent. V(auto) uses HTTP for InfluxDB Cluster and C(influxd-ctl) for InfluxDB Enterprise.
+          - C(influxd-ctl) runs on the host C(influxdb_enterprise_delegate).
+        type: str
+        choices: [auto, http, influxd-ctl]
+        default: auto

@@ -32,11 +32,6 @@
       ansible.builtin.include_tasks: spread.yml
       when: not ansible_check_mode
 
-    # On every run: the previous one may have failed its comparison, or been interrupted before it.
-    - name: Compare what the data nodes hold
-      ansible.builtin.include_tasks: compare.yml
-      when: influxdb_rebalance_compares
-
     - name: Tell what is left
       ansible.builtin.debug:
         msg: "{{ __influxdb_rebalance_spread | dbfleet.upgrade.influxdb_rebalance('outcome') }}"

@@ -10,12 +10,16 @@
     password: "{{ omit if influxdb_rebalance_secret else influxdb_rebalance_connection.password or omit }}"
     shared_secret: "{{ influxdb_rebalance_secret or omit }}"
     timeout: "{{ influxdb_rebalance_connection.timeout }}"
+    data_nodes: "{{ influxdb_rebalance_data_nodes }}"
+    data_password: "{{ influxdb_rebalance_connection.password or omit }}"
+    method: "{{ influxdb_rebalance_method }}"
     room: "{{ __influxdb_rebalance_cluster | dbfleet.upgrade.influxdb_rebalance('room', influxdb_rebalance_hosts, hostvars) }}"
     remove: "{{ influxdb_rebalance_remove }}"
-    defer_removal: "{{ influxdb_rebalance_compares }}"
+    compare: "{{ influxdb_rebalance_compare }}"
+    accept: "{{ fleet_accept | default([]) | dbfleet.upgrade.influxdb_rebalance('accepted') }}"
     truncate: "{{ influxdb_rebalance_truncate }}"
     copies: "{{ influxdb_rebalance_copies }}"
     wait: "{{ influxdb_rebalance_wait }}"
   check_mode: "{{ influxdb_rebalance_is_trial or ansible_check_mode }}"
   register: __influxdb_rebalance_spread
-  changed_when: __influxdb_rebalance_spread.changed and (ansible_check_mode or not influxdb_rebalance_is_trial)
+  changed_when: __influxdb_rebalance_spread is changed and (ansible_check_mode or not influxdb_rebalance_is_trial)

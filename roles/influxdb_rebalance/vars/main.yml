@@ -5,14 +5,12 @@ influxdb_rebalance_is_trial: false
 # The nodes of this host's cluster. They are asked as the variables of the first of them say, which does it for all.
 influxdb_rebalance_hosts: "{{ ansible_play_hosts_all | dbfleet.upgrade.influxdb_rebalance('hosts_of', hostvars, fleet_cluster | default('')) }}"
 influxdb_rebalance_data_nodes: "{{ __influxdb_rebalance_cluster
-  | dbfleet.upgrade.influxdb_rebalance('data_nodes', influxdb_rebalance_hosts, hostvars) }}"
+  | dbfleet.upgrade.influxdb_rebalance('endpoints', influxdb_rebalance_hosts, hostvars) }}"
 influxdb_rebalance_delegate: "{{ influxdb_enterprise_delegate | default('localhost') }}"
 influxdb_rebalance_secret: "{{ influxdb_enterprise_shared_secret | default('') }}"
 influxdb_rebalance_connection:
-  ssl: "{{ __influxdb_rebalance_cluster | default({'members': []}) | dbfleet.upgrade.influxdb_rebalance('speaks_https') }}"
   validate_certs: "{{ influxdb_enterprise_validate_certs | default(true) }}"
   ca_path: "{{ influxdb_enterprise_ca_path | default('') or none }}"
   username: "{{ influxdb_enterprise_admin_user | default('') }}"
   password: "{{ influxdb_enterprise_admin_password | default('') }}"
   timeout: "{{ influxdb_enterprise_timeout | default(30) }}"
-influxdb_rebalance_compares: "{{ influxdb_rebalance_compare | bool and influxdb_rebalance_data_nodes | length > 1 and not ansible_check_mode }}"

@@ -46,9 +46,11 @@ class MetaNode:
         """Ask until it is done: a node that was just started refuses, and so does one that has no leader yet."""
         deadline = time.monotonic() + PATIENCE
         body = urlencode({"addr": address}).encode()
+        # The simulator of InfluxDB Enterprise takes changes only from influxd-ctl.
+        request = urllib.request.Request(f"http://{self.address}:{META_PORT}{path}", body, {"X-Lab-Ctl": "1"})
         while True:
             try:
-                urllib.request.urlopen(f"http://{self.address}:{META_PORT}{path}", body, timeout=30).close()
+                urllib.request.urlopen(request, timeout=30).close()
                 return
             except HTTPError as error:
                 why = error.read().decode()

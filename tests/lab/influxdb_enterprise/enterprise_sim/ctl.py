@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The program influxd-ctl, as far as it backs up a cluster of InfluxDB Enterprise. That of InfluxDB Cluster has no such command.
+"""The program influxd-ctl, for adding members, copying and removing shards, and the backups of InfluxDB Enterprise.
 
 What it prints is from the manual of InfluxDB Enterprise. The files are those of the engine, whose portable backups are the same.
 """
@@ -9,18 +9,41 @@ What it prints is from the manual of InfluxDB Enterprise. The files are those of
 from __future__ import annotations
 
 import io
+import json
 import sys
 import tarfile
+from urllib.parse import urlencode
 
+from enterprise_sim.documented import CTL
 from enterprise_sim.web import Request, ask, told
 
 OPTIONS = {"1.1": "db from rp shard", "1.2": "db from full rp shard"}
 """Of the command backup, by release."""
+CHANGES = {
+    "add-meta": ("/join", ["addr"], "Added meta node {id} at {addr}"),
+    "add-data": ("/add-data", ["addr"], "Added data node {id} at {addr}"),
+    "copy-shard": ("/copy-shard", ["src", "dest", "shard"], "Copied shard {shard} from {src} to {dest}"),
+    "remove-shard": ("/remove-shard", ["src", "shard"], "Removed shard {shard} from {src}"),
+}
+"""Page, arguments and output of each command."""
+
+
+def change(meta: str, command: str, *arguments: str) -> None:
+    """Send a change to a meta node."""
+    page, names, output = CHANGES[command]
+    values = dict(zip(names, arguments, strict=True))
+    answer = ask(meta, Request("POST", f"{page}?{urlencode(values)}", {CTL: "1"}), timeout=30)
+    if answer.status >= 300:
+        sys.exit(f"{command}: operation exited with error: {answer.body.decode()}")
+    print(output.format_map({**json.loads(answer.body or "{}"), **values}))
 
 
 def main(version: str) -> None:
     """Do what the command line says."""
     arguments = sys.argv[1:]
+    if arguments[:1] == ["-bind"] and arguments[2] in CHANGES:
+        change(*arguments[1:])
+        return
     options = OPTIONS.get(version[:3])
     if options is None or "backup" not in arguments:
         sys.exit("unknown command \"backup\"\nRun 'influxd-ctl help' for usage\n")

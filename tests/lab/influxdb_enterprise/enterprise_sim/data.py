@@ -22,6 +22,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
+from enterprise_sim import documented
 from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_the_end
 from enterprise_sim.web import SILENT, Answer, Request, ask, serve, told
 
@@ -104,6 +105,7 @@ class Data:
 
     def __init__(self, settings: Settings, version: str) -> None:
         self.version = version
+        self.is_documented = documented.applies(version)
         self.http = f"{settings.hostname}:{port(settings.text('http', 'bind-address', ':8086'))}"
         self.tcp = f"{settings.hostname}:{port(settings.text('', 'bind-address', ':8088'))}"
         home = "/var/lib/influxdb"
@@ -166,15 +168,16 @@ class Data:
             return Answer(204)
         question = request.values.get("q", "")
         if request.page == "/debug/requests":
-            return self.watch(float(request.values["seconds"]))
+            return Answer(404) if self.is_documented else self.watch(float(request.values["seconds"]))
         if OTHERS_ASK in request.headers or request.page not in ("/write", "/query"):
             answer = self.engine(request)
             self.failed += request.page == "/write" and answer.status == 500
             return answer
         if "hh_processor" in question:
             return Answer.of(self.statistics())
-        if "'coordinator'" in question:
-            series = {"name": "coordinator", "columns": ["writeShardFail"], "values": [[self.failed]]}
+        module = "cluster" if self.is_documented else "coordinator"
+        if f"'{module}'" in question:
+            series = {"name": module, "columns": ["writeShardFail"], "values": [[self.failed]]}
             return Answer.of({"results": [{"statement_id": 0, "series": [series]}]})
         if CHANGES.match(question):
             self.meet()  # one that was just added has to have every database
@@ -243,7 +246,7 @@ class Data:
             {
                 "name": "hh_processor",
                 "tags": {"node": str(number), "shardID": "1"},
-                "columns": ["queueBytes"],
+                "columns": ["queueDepth" if self.is_documented else "queueBytes"],
                 "values": [[size]],
             }
             for number, size in kept.items()

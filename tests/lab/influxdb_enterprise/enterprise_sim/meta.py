@@ -16,6 +16,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
+from enterprise_sim import documented
 from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_the_end
 from enterprise_sim.web import SILENT, Answer, Request, ask, serve, told
 
@@ -23,6 +24,8 @@ EXPIRES = 30.0
 """Seconds after which a member that is silent has no release any more."""
 BEAT = 0.2
 """Seconds between two looks at the other meta nodes."""
+STALE = Path("/run/lab-stale-gossip")
+"""A fault: while this file exists, gossip shows the version in it for every member."""
 NEVER = "0001-01-01T00:00:00Z"
 
 Found = dict[str, Any]
@@ -118,6 +121,8 @@ class Meta:
     def release(self, member: Found) -> str:
         """Return that of a member, as far as it is known."""
         version, when = self.heard.get(member["tcpAddr"], ("", 0.0))
+        if STALE.exists():
+            version = STALE.read_text(encoding="utf-8").strip()
         return version if time.time() - when < EXPIRES else ""
 
     def members(self) -> Found:
@@ -242,6 +247,9 @@ def main(version: str) -> None:
     def handle(request: Request) -> Answer:
         return meta.welcome(request) if request.page == "/welcome" else meta.handle(request)
 
-    serve(("", port(meta.http)), handle, version)
+    if documented.applies(version):
+        serve(("", port(meta.http)), lambda request: documented.restrict(handle, request), "")
+    else:
+        serve(("", port(meta.http)), handle, version)
     repeat(meta.look, BEAT)
     wait_for_the_end()

@@ -69,7 +69,7 @@ def serve(address: tuple[str, int], handle: Callable[[Request], Answer], version
             request = Request(self.command, self.path, headers, self.rfile.read(length), client)
             found = handle(request)
             self.send_response(found.status)
-            for name, value in {**found.headers, "X-Influxdb-Version": version}.items():
+            for name, value in {**found.headers, **({"X-Influxdb-Version": version} if version else {})}.items():
                 self.send_header(name, value)
             if found.status != 204:
                 self.send_header("Content-Length", str(len(found.body)))

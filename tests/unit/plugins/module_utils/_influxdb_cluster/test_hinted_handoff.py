@@ -92,3 +92,9 @@ def test_a_server_without_a_cluster_is_no_data_node():
 def test_nobody_to_ask_is_no_answer():
     with pytest.raises(FleetError, match="data_nodes is empty"):
         read(None, None, data_nodes=[])
+
+
+@pytest.mark.parametrize("depth", [0, 3])
+def test_enterprise_1_2_reports_only_the_queue_depth(depth):
+    rows = stats(4) + [{"_name": "hh_processor", "_tags": None, "queueDepth": depth}]
+    assert read(DataNode(rows), DataNode(stats(0)), node_id=5)[0]["drained"] == (depth == 0)

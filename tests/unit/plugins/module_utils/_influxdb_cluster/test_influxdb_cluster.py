@@ -22,6 +22,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, token
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.fake_data_nodes import Nodes
 
 requests = pytest.importorskip("requests")
 
@@ -44,7 +45,8 @@ PARAMS = {
 
 
 class Response(object):
-    def __init__(self, answer, status_code=200):
+    def __init__(self, answer, status_code=200, version=None):
+        self.headers = {"X-Influxdb-Version": version}
         self.status_code = status_code
         self.content = json.dumps(answer).encode("utf-8")
 
@@ -68,6 +70,7 @@ class Cluster(object):
         }
         self.auth = None
         self.headers = []
+        self.nodes = Nodes()
 
     @property
     def shards(self):
@@ -88,7 +91,8 @@ class Cluster(object):
 
     def read(self, hosts=(FOLLOWER, LEADER), clock=None, sleep=None, **params):
         nodes = [{"host": host, "port": None} for host in hosts]
-        return read_cluster(dict(PARAMS, **dict({"meta_nodes": nodes, "shards": True}, **params)), self.connect, clock or time.time, sleep)
+        params = dict(PARAMS, **dict({"meta_nodes": nodes, "shards": True}, **params))
+        return read_cluster(params, self.connect, clock or time.time, sleep, self.nodes)
 
 
 @pytest.fixture
@@ -270,3 +274,35 @@ def test_wrong_credentials(cluster):
     with pytest.raises(FleetError, match="unable to parse authentication credentials") as caught:
         cluster.read([LEADER])
     assert caught.value.facts["reason"] == "credentials"
+
+
+def test_the_nodes_overrule_stale_gossip(cluster):
+    shown, new = cluster.answers[LEADER]["/show-cluster"], "1.8.11-c1.2.0"
+    shown["data"][0]["version"] = shown["meta"][0]["version"] = "1.8.10-c1.1.2"
+    cluster.answers[FOLLOWER]["/status"] = Response(RECORDED["follower"], version=new)
+    cluster.nodes.versions = {"127.20.1.1:8088": new}
+    assert list(cluster.read()["versions"]) == [new]
+
+
+def test_a_listed_data_node_is_down_before_gossip_says_so(cluster):
+    assert ids(cluster.read(data_nodes=[{"address": "127.20.1.1:8088"}])) == ["member-silent"]
+
+
+@pytest.mark.parametrize(
+    "host, path, passing",
+    [(LEADER, "/status", "without_quorum"), (FOLLOWER, "/status", "without_quorum"), (LEADER, "/show-cluster", "no_members")],
+)
+def test_an_election_is_waited_for(cluster, host, path, passing):
+    settled = dict(cluster.answers[host])
+    cluster.answers[host][path] = RECORDED[passing]
+    assert ids(cluster.read(patience=30, sleep=lambda _seconds: cluster.answers[host].update(settled))) == []
+
+
+def test_responses_without_later_fields(cluster):
+    for shard in cluster.shards:
+        shard["owners"] = [{"id": str(owner["id"]), "tcpAddr": owner["tcpAddr"]} for owner in shard["owners"]]
+        del shard["truncated-at"], shard["expire-time"]
+    for member in cluster.answers[LEADER]["/show-cluster"]["meta"]:
+        del member["id"], member["httpScheme"]
+    found = cluster.read()
+    assert (found["problems"], found["shards"][0]["owners"][0]["size"]) == ([], None)

@@ -12,11 +12,14 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import set_member
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.fake_data_nodes import Nodes
 
 META = {"id": 1, "kind": "meta", "address": "meta1:8091", "tcp_address": "meta1:8089", "version": "1.8.11-c1.2.0"}
 DATA = {"id": 2, "kind": "data", "address": "data1:8088", "tcp_address": "data1:8088", "version": "1.8.11-c1.2.0"}
-SHARED = {"database": "metrics", "owners": [{"id": 2}, {"id": 3}]}
-ALONE = {"database": "metrics", "owners": [{"id": 2}]}
+OWN, OTHER = {"address": "data1:8088", "error": None}, {"address": "data2:8088", "error": None}
+WEEK = {"start": "2026-12-07T00:00:00Z", "end": "2026-12-14T00:00:00Z", "truncated": None}
+SHARED = dict(WEEK, id=1, group=1, database="metrics", retention_policy="two", owners=[OWN, OTHER])
+ALONE = dict(SHARED, id=2, group=2, retention_policy="one", owners=[OWN])
 DOWN = FleetError("connection refused", reason="server")
 
 
@@ -27,6 +30,9 @@ class Leader(object):
         self._members, self._shards = list(members), list(shards)
         self.does, self.fails, self.late = does, fails, late
         self.asked = []
+
+    def require_changeable(self):
+        pass
 
     def status(self):
         return {"raft_address": "meta1:8089", "leader": "meta1:8089", "peers": ["meta1:8089"]}
@@ -46,9 +52,6 @@ class Leader(object):
     def remove(self, member, force):
         self._change(("remove", member["address"], force), [one for one in self._members if one != member])
 
-    def leave(self):
-        self._change(("leave",), [one for one in self._members if one["kind"] != "meta"])
-
     def _change(self, asked, members):
         self.asked.append(asked)
         self.before = list(self._members)
@@ -58,24 +61,12 @@ class Leader(object):
             raise self.fails
 
 
-class Nodes(object):
-    """Data nodes. held: the databases of their shards, or the error of the request."""
-
-    def __init__(self, held=()):
-        self.held = held
-
-    def statistics(self, _address, _name):
-        if isinstance(self.held, FleetError):
-            raise self.held
-        return [{"tags": {"database": name}} for name in self.held]
-
-
 def change(leader, check_mode=False, nodes=None, **params):
     """What the module returns, and how long it waited."""
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
-    given.update({"state": "present", "force": False}, **params)
-    found = set_member(given, lambda target: leader, check_mode, slept.append, lambda *_: nodes or Nodes())
+    given.update({"state": "present", "force": False, "accept": []}, **params)
+    found = set_member(given, lambda target: leader, check_mode, slept.append, nodes or Nodes())
     return found, len(slept)
 
 
@@ -97,8 +88,8 @@ def test_a_node_with_shards_is_not_added(options):
 
 def test_a_node_that_cannot_be_inspected_is_added_only_by_force():
     with pytest.raises(FleetError, match="Cannot check that data1:8088 has no shards"):
-        change(Leader([META]), nodes=Nodes(DOWN))
-    assert change(Leader([META]), nodes=Nodes(DOWN), force=True)[0]["changed"]
+        change(Leader([META]), nodes=Nodes(down=["data1:8088"]))
+    assert change(Leader([META]), nodes=Nodes(down=["data1:8088"]), force=True)[0]["changed"]
 
 
 def test_names_of_hosts_have_no_capitals():
@@ -123,7 +114,7 @@ def test_a_removal_that_failed_may_have_removed_the_member():
 def test_the_last_copy_of_a_shard_keeps_a_data_node():
     leader = Leader([META, DATA], [SHARED, ALONE])
     for options in ({}, {"force": True}, {"check_mode": True}):
-        with pytest.raises(FleetError, match="only copy of 1 shards, in metrics") as caught:
+        with pytest.raises(FleetError, match="only readable replica of shards 2, in metrics") as caught:
             change(leader, state="absent", **options)
         assert caught.value.facts["reason"] == "last-copy"
     assert leader.asked == []
@@ -143,7 +134,7 @@ def test_a_member_that_is_down_goes_only_by_force():
 def test_a_meta_node_leaves_by_itself_while_it_is_up():
     leader = Leader([META, DATA])
     assert change(leader, kind="meta", address="meta1:8091", state="absent")[0]["changed"]
-    assert leader.asked == [("leave",)]
+    assert leader.asked == [("remove", "meta1:8091", False)]
 
 
 def test_a_meta_node_that_is_not_asked_cannot_leave():
@@ -156,3 +147,44 @@ def test_check_mode_changes_nothing():
     for leader, state in ((Leader([META]), "present"), (Leader([META, DATA]), "absent")):
         assert change(leader, check_mode=True, state=state)[0] == {"changed": True, "member": None}
         assert leader.asked == []
+
+
+def lost(owner):
+    return dict(owner, error="not found")
+
+
+@pytest.mark.parametrize(
+    "owners, nodes, options, reason",
+    [
+        ([OWN, lost(OTHER)], Nodes(), {"force": True}, "last-copy"),
+        ([OWN, OTHER], Nodes(values={"data1:8088": [1, 2], "data2:8088": [2, 3, 4]}), {"force": True}, "replica-differs"),
+        ([OWN, OTHER], Nodes(values={"data1:8088": [1]}), {"accept": ["replica-differs"]}, None),
+        ([OWN, OTHER], Nodes(values={"data1:8088": [1], "data2:8088": [1, 2]}), {}, None),
+        ([OWN, OTHER], Nodes(down=["data2:8088"]), {"accept": ["verification-partial"]}, "replica-unread"),
+        ([OWN, OTHER], Nodes(down=["data1:8088"]), {"force": True}, "replica-unread"),
+        ([OWN, OTHER], Nodes(down=["data1:8088"]), {"accept": ["verification-partial"]}, None),
+        ([lost(OWN), OTHER], Nodes(down=["data1:8088"]), {"force": True}, None),
+        ([lost(OWN), lost(OTHER)], Nodes(down=["data1:8088"]), {"force": True}, "replica-unread"),
+        ([lost(OWN), lost(OTHER)], Nodes(values={"data1:8088": [1]}), {}, "replica-differs"),
+        ([lost(OWN), lost(OTHER)], Nodes(), {}, None),
+        ([OWN, OTHER], Nodes(queued=9), {}, "handoff-waiting"),
+    ],
+)
+def test_removal_needs_a_complete_replica(owners, nodes, options, reason):
+    leader = Leader([META, DATA], [dict(SHARED, owners=owners)])
+    refusal = None
+    try:
+        change(leader, nodes=nodes, state="absent", **options)
+    except FleetError as error:
+        refusal = error.facts["reason"]
+    assert (refusal, len(leader.asked)) == (reason, 0 if reason else 1)
+
+
+def test_a_running_node_that_gossip_forgot_needs_no_force():
+    nodes = Nodes(versions={"data1:8088": DATA["version"]})
+    assert change(Leader([META, dict(DATA, version=None)]), nodes=nodes, state="absent")[0]["changed"]
+
+
+def test_an_empty_member_list_does_not_mean_removed():
+    with pytest.raises(FleetError, match="lost its quorum"):
+        change(Leader([]), state="absent")

@@ -47,7 +47,7 @@ def server():
 def test_it_answers_or_wants_a_password(server):
     meta = PlainMetaNode({"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400})
     server.answers = {"/status": (200, {"raftAddr": "meta1:8089", "leader": "", "peers": None})}
-    assert meta.status() == {"raft_address": "meta1:8089", "leader": None, "peers": []}
+    assert meta.status() == {"raft_address": "meta1:8089", "leader": None, "peers": [], "version": None}
     server.answers = {"/status": (401, {"error": "unable to parse authentication credentials"})}
     with pytest.raises(FleetError) as caught:
         meta.status()

@@ -16,6 +16,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.rebalance import Rebalance
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.fake_data_nodes import Nodes
 
 NOW = "2026-12-19T12:00:00Z"
 DATA = ["data1:8088", "data2:8088", "data3:8088"]
@@ -30,6 +31,7 @@ class Cluster(object):
         self.releases = {}
         self.time = float(calendar.timegm(time.strptime(NOW, "%Y-%m-%dT%H:%M:%SZ")))
         self.rows = []
+        self.nodes = Nodes()
         self.copied = []
         self.removed = []
         self.truncations = 0
@@ -39,6 +41,7 @@ class Cluster(object):
         """Add one of so many bytes. heat: until when it is hot."""
         row = {
             "id": len(self.rows) + 1,
+            "group": len(self.rows) + 1,
             "database": "metrics",
             "retention_policy": "autogen",
             "replicas": replicas,
@@ -53,6 +56,9 @@ class Cluster(object):
         return self.rows[-1]
 
     # What a meta node does.
+
+    def require_changeable(self):
+        pass
 
     def status(self):
         return {"raft_address": "meta1:8089", "leader": "meta1:8089", "peers": ["meta1:8089"]}
@@ -105,8 +111,9 @@ class Cluster(object):
 
     def run(self, check_mode=False, tell=lambda progress: None, **options):
         usual = {"remove": False, "truncate": True, "delay": 60, "room": None, "copies": 2, "wait": 0, "timeout": 30, "port": 8091}
+        usual.update(compare=False, accept=[])
         params = dict(usual, meta_nodes=[{"host": "meta1", "port": None}], **options)
-        return Rebalance(params, lambda target: self, tell, lambda: self.time, self.sleep).run(check_mode)
+        return Rebalance(params, lambda target: self, tell, lambda: self.time, self.sleep, self.nodes).run(check_mode)
 
     def owners(self):
         return [sorted(int(address[4]) for address in row["copies"]) for row in self.rows]
@@ -318,14 +325,37 @@ def test_any_cluster_comes_to_rest_with_all_copies_evenly_spread(seed):
     assert not cluster.run(remove=True)["changed"]
 
 
-@pytest.mark.parametrize("seed", range(20))
-def test_deferred_removal_keeps_every_replica_and_lists_exactly_the_surplus(cluster, seed):
-    chance = random.Random(seed)
-    cluster.shard(1 * GB, [1, 2, 3], replicas=1)
-    for _shard in range(12):
-        cluster.shard(chance.randint(1, 9) * GB, chance.choice([[1], [1, 2]]), replicas=chance.randint(1, 2))
-    found = cluster.run(remove=True, defer_removal=True)
-    assert (cluster.removed, found["left"]) == ([], [])
-    for replica in found["deferred"]:
-        cluster.remove_shard(replica["shard"], replica["address"])
-    assert [len(row["copies"]) for row in cluster.rows] == [row["replicas"] for row in cluster.rows]
+def refusal(cluster, **options):
+    with pytest.raises(FleetError) as caught:
+        cluster.run(**options)
+    return caught.value.facts["reason"]
+
+
+def test_replicas_are_compared_although_nothing_changed(cluster):
+    cluster.shard(1 * GB, [1, 2])
+    cluster.nodes.values = {DATA[0]: [1, 2], DATA[1]: [1]}
+    assert refusal(cluster, compare=True, accept=["verification-partial"]) == "replica-differs"
+    cluster.nodes.down = [DATA[1]]
+    assert refusal(cluster, compare=True) == "replica-unread"
+    assert cluster.run(compare=True, accept=["verification-partial"])["comparison"]["skipped"]
+
+
+@pytest.mark.parametrize("owners", [[[1, 2]], [[1]] * 4], ids=["surplus", "move"])
+def test_equal_size_does_not_permit_a_removal(cluster, owners):
+    for each in owners:
+        cluster.shard(1 * GB, each, replicas=1, retention_policy=str(len(cluster.rows)))
+    cluster.nodes.values = {DATA[0]: [1], DATA[1]: [2]}
+    assert (refusal(cluster, remove=True), cluster.removed) == ("replica-differs", [])
+
+
+def test_a_copy_stays_if_its_source_is_lost_meanwhile(cluster):
+    cluster.shard(1 * GB, [1])
+    cluster.while_copying = lambda row, _destination: row["copies"].update({DATA[0]: (None, None)})
+    assert (refusal(cluster), cluster.removed) == ("copy-lost", [])
+
+
+def test_future_points_block_the_truncation(cluster):
+    cluster.shard(1 * GB, [1], end="2026-12-21T00:00:00Z")
+    cluster.nodes.values = {DATA[0]: [1]}
+    assert (refusal(cluster), refusal(cluster, check_mode=True), cluster.truncations) == ("future-points", "future-points", 0)
+    assert cluster.run(accept=["future-points"])["truncated"] == [1]

@@ -13,7 +13,9 @@ import copy
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import set_copy, truncate
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import set_copy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import truncate
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.fake_data_nodes import Nodes
 
 NOW = "2026-12-19T12:00:00Z"
 
@@ -24,7 +26,7 @@ def owner(name, size=160, state="cold", error=None):
 
 def shard(*owners, **changes):
     usual = {"id": 7, "database": "metrics", "end": "2026-12-14T00:00:00Z", "truncated": None, "owners": list(owners)}
-    return dict(usual, **changes)
+    return dict(usual, group=1, retention_policy="autogen", start="2026-12-07T00:00:00Z", **changes)
 
 
 class Leader(object):
@@ -35,6 +37,12 @@ class Leader(object):
         self.size = options.get("size")
         self.lazy = options.get("lazy", False)
         self.asked = []
+
+    def members(self):
+        return []
+
+    def require_changeable(self):
+        pass
 
     def status(self):
         return {"raft_address": "meta1:8089", "leader": "meta1:8089", "peers": ["meta1:8089"]}
@@ -57,10 +65,10 @@ class Leader(object):
             one["truncated"] = None if self.lazy else NOW
 
 
-def change(leader, check_mode=False, **params):
+def change(leader, check_mode=False, nodes=None, **params):
     usual = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "shard": 7, "address": "data3:8088"}
-    usual.update({"state": "present", "source": None}, **params)
-    return set_copy(usual, lambda target: leader, check_mode)
+    usual.update({"state": "present", "source": None, "accept": []}, **params)
+    return set_copy(usual, lambda target: leader, check_mode, NOW, nodes or Nodes())
 
 
 def refused(reason, leader, **params):
@@ -97,6 +105,8 @@ def test_an_owner_is_never_copied_onto():
         ("no-source", [owner("data1")], {"source": "data2:8088"}),
         ("no-shard", [owner("data1")], {"shard": 8}),
         ("last-copy", [owner("data3")], {"state": "absent"}),
+        ("last-copy", [owner("data1", error="not found"), owner("data3")], {"state": "absent"}),
+        ("replica-differs", [owner("data1"), owner("data3")], {"state": "absent", "nodes": Nodes(values={"data3:8088": [1]})}),
     ],
 )
 def test_what_would_harm_data_is_refused_before_anything_is_done(reason, owners, params):
@@ -127,8 +137,8 @@ def test_check_mode_changes_nothing():
 
 
 def close(leader, check_mode=False):
-    params = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "delay": 60}
-    return truncate(params, lambda target: leader, check_mode, NOW)
+    params = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "delay": 60, "accept": []}
+    return truncate(params, lambda target: leader, check_mode, NOW, Nodes())
 
 
 def test_current_shards_are_closed_once():
@@ -141,5 +151,25 @@ def test_current_shards_are_closed_once():
 
 
 def test_shards_that_stay_open_are_told():
-    with pytest.raises(FleetError, match="Shards 8 are as they were"):
+    with pytest.raises(FleetError, match="Shards 8 were not truncated"):
         close(Leader(shard(id=8, end="2026-12-21T00:00:00Z"), lazy=True))
+
+
+def test_without_a_reported_state_a_copy_is_verified_by_its_values():
+    refused("shard-hot", Leader(shard(owner("data1", state=None), end="2026-12-21T00:00:00Z")))
+    leader = Leader(shard(owner("data1", state=None)), size=1)
+    refused("copy-differs", leader, nodes=Nodes(values={"data1:8088": [1, 2], "data3:8088": [1]}))
+    assert change(leader, nodes=Nodes(values={"data1:8088": [1], "data3:8088": [1]}))["changed"]
+
+
+def test_a_removal_that_did_nothing_fails():
+    leader = Leader(shard(owner("data1"), owner("data3")))
+    leader.remove_shard = lambda number, source: None
+    refused("server", leader, state="absent")
+
+
+def test_a_lost_replica_is_restored_only_if_its_owner_confirms_the_loss():
+    leader = Leader(shard(owner("data1"), owner("data3", error="not found")))
+    assert not change(leader, nodes=Nodes(["metrics"]))["changed"]
+    refused("unreachable", leader, nodes=Nodes(down=["data3:8088"]))
+    assert change(leader, check_mode=True)["changed"]

@@ -173,8 +173,10 @@ RELAYED = "write failed: error code 1: create shard 7: write /var/lib/influxdb/d
 
 
 @pytest.mark.parametrize("answer", [RELAYED, "partial write"])
-def test_the_full_disk_of_another_data_node_is_told_of_that_one(server, other, answer):
+@pytest.mark.parametrize("statistics", ["coordinator", "cluster"])
+def test_the_full_disk_of_another_data_node_is_told_of_that_one(server, other, answer, statistics):
     """Where the others store a copy, nobody says why one does not."""
+    other.statistics = statistics
     other.failures = lambda: 3 + len(server.writes)
     server.troubles = other.troubles = [(500, {"error": answer})] * 2
     with pytest.raises(FleetError) as caught:

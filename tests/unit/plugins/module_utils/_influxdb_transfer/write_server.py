@@ -74,6 +74,7 @@ class Server(ThreadingMixIn, HTTPServer):
         self.points, self.policies, self.types, self.troubles, self.heads, self.writes = {}, {}, {}, [], [], []
         self.oldest, self.status = -(2**63), status
         self.failures = lambda: 0
+        self.statistics = "coordinator"
         self.one_at_a_time = threading.Lock()
         self.gate = threading.Event()
         self.gate.set()
@@ -103,7 +104,9 @@ class Server(ThreadingMixIn, HTTPServer):
             return 400, {"error": "partial write: points beyond retention policy dropped={0}".format(len(late))}
         return 204, None
 
-    def shown(self, _statement):
+    def shown(self, statement):
+        if self.statistics not in statement:
+            return {"results": [{}]}
         return {"results": [{"series": [{"columns": ["writeShardFail"], "values": [[self.failures()]]}]}]}
 
 

@@ -263,3 +263,19 @@ def test_only_data_nodes_whose_engine_changes_get_index_handling() -> None:
         (enterprise, {"msg": "denied"}, "1.12.4", ["index-unchecked"]),
     ):
         assert [found["id"] for found in indexes.index_findings(one, seen, target, "upgrade")] == expected
+
+
+def test_uniformity_at_the_start_comes_from_the_hosts() -> None:
+    data = known("data")
+    assert node.started_uniform([data, data, {**known("meta"), "installed": "1.8.11-c1.2.0"}])
+    assert not node.started_uniform([data, {**data, "installed": "1.8.11-c1.2.0"}])
+    assert not node.started_uniform([data, {**data, "resume": {"source": "1.1.0"}}])
+
+
+def test_data_nodes_are_queried_at_their_inventory_address() -> None:
+    found = [known("data"), {**known("data"), "member": MEMBERS[2]}, {**known("meta"), "member": MEMBERS[0]}]
+    assert node.endpoints(found) == [{"address": "10.0.0.1:8088", "host": "10.0.0.9", "port": 8086, "ssl": False}]
+
+
+def test_an_enterprise_meta_node_is_probed_at_a_documented_page() -> None:
+    assert node.ready({**known("meta"), "installed": "1.1.5-c1.1.5"}, "1.2.5", 9)["url"].endswith(":8091/status")

@@ -96,15 +96,12 @@ def test_the_end_says_what_is_left() -> None:
     assert rebalancing.outcome({**RESULT, "without_room": [7]}) == HELD
 
 
-def test_differences_name_the_data_node() -> None:
-    results = [{"item": {"host": "data1"}, "differences": ["5 values"]}, {"item": {"host": "data2"}, "differences": []}]
-    assert moving.differences(results) == ["data1: 5 values"]
+def test_only_the_ids_of_a_rebalance_are_passed_on() -> None:
+    assert rebalancing.accepted("rollback-none, future-points") == ["future-points"]
+    assert rebalancing.accepted(["replica-differs", "verification-partial"]) == ["verification-partial"]
 
 
-def test_comparison_has_the_differences_and_gaps_of_every_data_node():
-    baseline = {"level": "points", "totals": {"databases": 1, "values": 9}}
-    same = {"item": {"host": "a"}, "fingerprint": baseline, "differences": [], "difference_count": 0, "additions": []}
-    partial = {**same, "item": {"host": "b"}, "skipped": ["week 3"]}
-    lacking = {**same, "item": {"host": "c"}, "differences": ["cpu is gone"], "difference_count": 1}
-    record = rebalancing.comparison(baseline, [same, partial, lacking])
-    assert (record["differences"], record["skipped"]) == (["c: cpu is gone"], ["b: week 3"])
+def test_a_partial_comparison_is_shown_as_such() -> None:
+    record = {"sentence": "Compared 2 values", "skipped": ["data1 is down."]}
+    lines = rebalancing.outcome({**RESULT, "comparison": record})
+    assert "Compared 2 values: no differences. Not compared: data1 is down." in lines

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The rule for removing a replica or a data node: another replica was read, and it has every value."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+
+try:
+    from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
+
+    Found = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ACCEPT_DIFFERENT = "replica-differs"
+ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
+
+
+def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
+    # type: (Any, Any, str, List[int], Sequence[str], bool) -> None
+    """Fail unless a node's replicas of the shards with these ids can be removed without loss.
+
+    gone: the user says that the node is down for good. If the meta nodes cannot read it either, only the other replicas are read.
+    """
+    shards, wanted = nodes.with_sizes(leader.shards()), set(numbers)
+    leaving = [shard for shard in shards if shard["id"] in wanted]
+    _refuse_last(address, [shard for shard in leaving if len(shard["owners"]) == 1 or _present(shard) == [address]])
+    pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
+    found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
+    # The comparison may have taken hours.
+    for shard in nodes.with_sizes(leader.shards()):
+        if shard["id"] in pairs:
+            remaining = [pair for pair in pairs[shard["id"]] if pair.other in _others(shard, address)]
+            _refuse_last(address, [] if remaining else [shard])
+            is_gone = gone and bool(_present(shard)) and address not in _present(shard)
+            _require_complete(found, remaining, accept, is_gone)
+
+
+def remove_replica(leader, number, address):
+    # type: (Any, int, str) -> None
+    """Remove a replica and confirm it in the metadata: influxd-ctl may exit with 0 and do nothing."""
+    leader.remove_shard(number, address)
+    if any(shard["id"] == number and owner["address"] == address for shard in leader.shards() for owner in shard["owners"]):
+        raise FleetError("{0} still owns shard {1}".format(address, number), remedy="see the logs of the meta nodes", reason="server")
+
+
+def _present(shard):
+    # type: (Found) -> List[str]
+    return [owner["address"] for owner in shard["owners"] if not owner["error"]]
+
+
+def _others(shard, address):
+    # type: (Found, str) -> List[str]
+    """Return the nodes to compare with. If no owner reports the shard, only reading them tells an unwritten shard from a lost one."""
+    return [other for other in _present(shard) or [owner["address"] for owner in shard["owners"]] if other != address]
+
+
+def _refuse_last(address, shards):
+    # type: (str, List[Found]) -> None
+    if shards:
+        numbers, databases = [shard["id"] for shard in shards], sorted({shard["database"] for shard in shards})
+        raise FleetError(
+            "{0} has the only readable replica of shards {1}, in {2}".format(address, some(numbers), some(databases)),
+            "another replica of each",
+            "start the other owners, or copy the shards to another data node or to the owner that lost them (influxdb_cluster_shard)",
+            reason="last-copy",
+        )
+
+
+def _require_complete(found, pairs, accept, is_gone):
+    # type: (Comparison, List[Pair], Sequence[str], bool) -> None
+    number, address, first = pairs[0]
+    read = [pair for pair in pairs if pair.other not in found.unread]
+    if not read:
+        message = "No other replica of shard {0} can be verified; check data_nodes and data_password. {1}"
+        raise FleetError(message.format(number, found.unread[first]), reason="replica-unread")
+    if all(pair in found.lacks for pair in read) and ACCEPT_DIFFERENT not in accept:
+        raise FleetError(
+            found.lacks[read[0]],
+            "a complete replica on another node",
+            "remove the incomplete replica and copy the shard again (influxdb_cluster_shard); to discard the values that only {0} has, "
+            "add {1} to that module's option accept".format(address, ACCEPT_DIFFERENT),
+            reason=ACCEPT_DIFFERENT,
+        )
+    if address in found.unread and not is_gone and ACCEPT_PARTIAL not in accept:
+        message = "Cannot verify that another replica of shard {0} is complete; add {1} to accept to remove this one anyway. {2}"
+        raise FleetError(message.format(number, ACCEPT_PARTIAL, found.unread[address]), reason="replica-unread")

@@ -1,0 +1,224 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Compares every value of the replicas of shards.
+
+Each node streams its own values once, into one digest per shard and measurement. Where the digests differ, the values are compared
+one by one in time windows of bounded size. That shows which replica lacks what, so a surplus cannot hide a lack.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import hashlib
+import time
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+    QUERY_LENGTH,
+    SHORTEST,
+    batches,
+    within_limits,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import (
+    Routing,
+    groups_of,
+    series_key,
+)
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Found = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+WINDOW = 100000
+"""Values per node that are held in memory at once."""
+RECHECKS = (0.5, 2.0)
+"""Seconds before a difference is read again: a write does not reach all replicas at the same moment."""
+
+Pair = collections.namedtuple("Pair", ["shard", "holder", "other"])
+"""The question whether the node other has every value that the node holder has in the shard with this id."""
+
+
+class _WindowFullError(Exception):
+    """A window holds too many values."""
+
+
+class Comparison(object):
+    """Compares pairs of replicas. nodes: DataNodes. shards: all shards of the cluster.
+
+    lacks describes the first missing or different value of each pair that has one. unread has the error of each node that could
+    not be read; its pairs are undecided. values counts what was read, by shard id and node.
+    """
+
+    def __init__(self, nodes, shards, sleep=time.sleep):
+        # type: (Any, List[Found], Callable[[float], Any]) -> None
+        self.lacks = {}  # type: Dict[Pair, str]
+        self.unread = {}  # type: Dict[str, str]
+        self.values = collections.Counter()  # type: collections.Counter[Tuple[int, str]]
+        self._nodes, self._groups, self._sleep = nodes, groups_of(shards), sleep
+        self._readers = {}  # type: Found
+
+    def run(self, pairs):
+        # type: (List[Pair]) -> Comparison
+        by_shard = collections.defaultdict(list)
+        for pair in pairs:
+            by_shard[pair.shard].append(pair)
+        for group in self._groups:
+            wanted = [pair for shard in group for pair in by_shard[shard["id"]]]
+            if wanted:
+                self._compare_group(group[0], wanted)
+        return self
+
+    def _compare_group(self, shard, pairs):
+        # type: (Found, List[Pair]) -> None
+        routing = Routing(shard, self._groups)
+        fields = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        for found in self._read(pairs, lambda _address, reader: reader.columns(shard)).values():
+            for measurement in found:
+                fields[measurement] |= found[measurement]
+        for measurement in sorted(fields):
+            for columns in batches(sorted(fields[measurement]), len, QUERY_LENGTH):
+                self._compare_scan(_Scan(Range.of_shard(shard, measurement), columns, routing), pairs)
+
+    def _compare_scan(self, scan, pairs):
+        # type: (_Scan, List[Pair]) -> None
+        digests = self._read(pairs, scan.digests)
+        for number, address in {(pair.shard, address) for pair in pairs for address in pair[1:] if address in digests}:
+            self.values[number, address] += digests[address][number, "values"]
+        suspect = [pair for pair in self._undecided(pairs) if not _same(digests[pair.holder], digests[pair.other], pair.shard)]
+        windows = [scan]
+        while windows and self._undecided(suspect):
+            window = windows.pop()
+            try:
+                self._compare_window(window, self._undecided(suspect))
+            except _WindowFullError:
+                windows += window.split()
+
+    def _compare_window(self, window, pairs):
+        # type: (_Scan, List[Pair]) -> None
+        missing = self._missing(window, pairs)
+        for pause in RECHECKS:
+            if any(missing.values()):
+                self._sleep(pause)
+                missing = {pair: values & missing[pair] for pair, values in self._missing(window, pairs).items()}
+        for pair, values in missing.items():
+            if values:
+                moment, key, column = min(values)[:3]
+                text = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
+                self.lacks[pair] = to_native(text.format(pair, window.part.database, key, column, format_time(moment)))
+
+    def _missing(self, window, pairs):
+        # type: (_Scan, List[Pair]) -> Dict[Pair, Set[Any]]
+        """A value whose shard is unknown is missing if no other node has it."""
+        held = self._read(pairs, window.points)
+        return {
+            pair: {
+                value
+                for value, number in held[pair.holder].items()
+                if value not in held[pair.other]
+                and (number == pair.shard or (number is None and sum(value in values for values in held.values()) == 1))
+            }
+            for pair in self._undecided(pairs)
+        }
+
+    def _undecided(self, pairs):
+        # type: (List[Pair]) -> List[Pair]
+        return [pair for pair in pairs if pair not in self.lacks and pair.holder not in self.unread and pair.other not in self.unread]
+
+    def _read(self, pairs, read):
+        # type: (List[Pair], Callable[[str, Any], Any]) -> Found
+        """Return read(address, reader) for each node of the pairs that can be read."""
+        found = {}
+        for address in sorted({address for pair in pairs for address in pair[1:]}.difference(self.unread)):
+            try:
+                if address not in self._readers:
+                    self._readers[address] = self._nodes.reader(address)
+                found[address] = read(address, self._readers[address])
+            except FleetError as error:
+                self.unread[address] = "{0} cannot be read: {1}".format(address, error)
+        return found
+
+
+def _same(holder, other, number):
+    # type: (Any, Any, int) -> bool
+    return all(holder[shard, "digest"] in (0, other[shard, "digest"]) for shard in (number, None))
+
+
+class _Scan(collections.namedtuple("_Scan", ["part", "columns", "routing"])):
+    """Some fields of one measurement in a time range."""
+
+    def digests(self, address, reader):
+        # type: (str, Any) -> Any
+        """Return a counter with the keys (shard id, "digest") and (shard id, "values")."""
+
+        def read(part):
+            # type: (Any) -> Any
+            found = collections.Counter()  # type: Any
+            for number, key, row in self._rows(address, reader, part):
+                found[number, "digest"] += int(hashlib.sha256(repr((key, row)).encode("utf-8")).hexdigest(), 16)
+                found[number, "values"] += len(row) - 1 - row.count(None)
+            return found
+
+        return sum(within_limits(reader.client, self.part, read), collections.Counter())
+
+    def points(self, address, reader):
+        # type: (str, Any) -> Dict[Any, Any]
+        """Return the shard id of each (time, series, field, value)."""
+        found = {}  # type: Dict[Any, Any]
+
+        def read(part):
+            # type: (Any) -> None
+            for number, key, row in self._rows(address, reader, part):
+                found.update(((row[0], key, column, value), number) for column, value in zip(self.columns, row[1:]) if value is not None)
+                if len(found) > WINDOW and self.part.end - self.part.start > SHORTEST:
+                    raise _WindowFullError()
+
+        list(within_limits(reader.client, self.part, read))
+        return found
+
+    def split(self):
+        # type: () -> List[_Scan]
+        """Return eight windows, the earliest last."""
+        edges = [self.part.start + (self.part.end - self.part.start) * index // 8 for index in range(8, -1, -1)]
+        return [self._replace(part=self.part._replace(start=start, end=end)) for end, start in zip(edges, edges[1:])]
+
+    def _rows(self, address, reader, part):
+        # type: (str, Any, Any) -> Iterator[Tuple[Any, str, List[Any]]]
+        for table in reader.series(part, self.columns):
+            key = series_key(part.measurement, table.get("tags") or {})
+            spans = self.routing.spans(key, address)
+            for row in table["values"]:
+                yield next((number for start, end, number in spans if start <= row[0] < end), None), key, row
+
+
+def compare_all(nodes, shards, sleep=time.sleep):
+    # type: (Any, List[Found], Callable[[float], Any]) -> Found
+    """Compare all replicas of each shard with each other, and return a comparison record (see _verdict)."""
+    pairs = [
+        Pair(shard["id"], holder["address"], other["address"])
+        for shard in shards
+        for holder in shard["owners"]
+        for other in shard["owners"]
+        if holder is not other
+    ]
+    found = Comparison(nodes, shards, sleep).run(pairs)
+    counts = {"shards": len({pair.shard for pair in pairs}), "values": sum(found.values.values())}
+    return {
+        "level": "points",
+        "method": "query",
+        "before": counts,
+        "after": dict(counts),
+        "differences": [found.lacks[pair] for pair in sorted(found.lacks)],
+        "skipped": sorted(found.unread.values()),
+        "sentence": "Compared {values:,} values in the replicas of {shards} shards".format(**counts),
+    }

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Data nodes for unit tests. Real replicas are compared in tests/engine/test_replicas.py."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+
+
+class Nodes(object):
+    """Stands in for the class DataNodes and for its instance.
+
+    held: the databases of a node's shards. values: by address, the values of the one series. down: addresses.
+    """
+
+    def __init__(self, held=(), values=None, down=(), versions=None, queued=0):
+        self.held, self.values, self.down, self.versions, self.queued = held, values or {}, down, versions or {}, queued
+
+    def __call__(self, _params, _members):
+        return self
+
+    def _connect(self, address):
+        if address in self.down:
+            raise FleetError("connection refused", reason="unreachable")
+
+    def statistics(self, address, _name):
+        self._connect(address)
+        return [{"tags": {"database": name, "id": "7"}} for name in self.held]
+
+    def version(self, address):
+        return self.versions.get(address)
+
+    def with_sizes(self, shards):
+        return shards
+
+    def reader(self, address):
+        self._connect(address)
+        return Reader(self.values.get(address, ()), self.queued)
+
+
+class Reader(object):
+    def __init__(self, values, queued):
+        self.client, self.values, self.queued = self, values, queued
+
+    def columns(self, _shard):
+        return {u"cpu": {u"v"}} if self.values else {}
+
+    def series(self, part, _columns):
+        return [{"values": [[part.start + value, value] for value in self.values]}]
+
+    def has_points(self, _part):
+        return bool(self.values)
+
+    def query(self, _text):
+        return [{"_name": "write", "pointReqHH": 0}, {"_name": "hh_processor", "_tags": None, "queueBytes": self.queued}]
