@@ -28,6 +28,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ACCEPT_PARTIAL = "verification-partial"
 
+RESTORED = "restored snapshot"
+"""The method after a restore, which leaves out everything since the upgrade."""
+
 _SHOWN = 3
 _COMPLETE_LEVELS = ("points", "documents", "copies", "members")
 

@@ -68,6 +68,7 @@ def test_a_loss_stays_failed_until_the_snapshot_is_restored(fleet):
     restored = one.run(influxdb_rollback_data="snapshot", **ROLLBACK)
     assert restored.code == 0, restored.text
     assert "data.dbfleet-newer-1" in " ".join(restored.nodes["influx1"]["swap"]["notes"])
+    assert "without the changes made since the upgrade" in restored.report["verdict"]
     assert total(one) == 400
 
 
@@ -90,6 +91,15 @@ def test_a_rollback_does_not_need_the_new_version(fleet, method):
     back = one.run(influxdb_verify_method=method, **ROLLBACK)
     assert back.code == 0, back.text
     assert (back.nodes["influx1"]["data"], total(one)) == ("same", 400)
+
+
+def test_a_budget_that_cuts_the_baseline_short_prevents_the_restart(fleet):
+    one = fleet("--nodes", "1")
+    process = one.sh("influx1", one.processes)
+    run = one.run(influxdb_verify_method="query", influxdb_fingerprint_row_budget=5)
+    assert run.code != 0
+    assert "verification-partial" in run.nodes["influx1"]["outcome"]["reason"]
+    assert one.sh("influx1", one.processes) == process
 
 
 def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):

@@ -27,6 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.act
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.comparison import Comparison, count_values
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -126,6 +127,8 @@ class Verification(job.Job):
         record = {"level": self.params["level"], "method": "snapshot", "notes": [], "before": {}, "after": {}}  # type: Dict[str, Any]
         record.update(differences=self.metadata_disagreements(), skipped=self.state["skipped"])
         record["snapshot"] = self.snapshots[-1].number if self.snapshots else 0
+        if self.snapshots and self.snapshots[0].manifest["purpose"] == snapshot.RESTORE:
+            record["method"] = RESTORED
         if has_metadata:
             self._add_metadata(record)
         self._add_shards(record, has_metadata)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import depth
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED, depth
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
@@ -34,6 +34,7 @@ _PROVED = {
     "answers": ("answers", "answer"),
 }
 _PROVED_OF_DATA = {
+    "restored": "the data is that of the restored snapshot, without the changes made since the upgrade",
     "counts": "the number of values is what it was before (the values themselves were not compared)",
     "servers": "the backend servers are up as before",
     "other": "the comparison found no difference",
@@ -174,7 +175,7 @@ def _claim(node: Facts) -> str:
     if node["data"] == "not_compared":
         return "answers"
     if status.is_whole(node):
-        return "whole"
+        return "restored" if node["fingerprint"]["method"] == RESTORED else "whole"
     claim = depth(node["fingerprint"]) if node["data"] == "same" else str(node["data"])
     return claim if claim in _PROVED_OF_DATA else "other"
 

@@ -12,6 +12,13 @@
     influxdb_baseline: {}
     influxdb_query_level: "{{ 'metadata' if influxdb_uses_snapshot else fleet_verify_level }}"
 
+- name: Require a complete or accepted fingerprint before any change
+  ansible.builtin.fail:
+    msg: "{{ __influxdb_objection }}"
+  when: __influxdb_print.fingerprint.skipped | length > 0 and __influxdb_objection | length > 0
+  vars:
+    __influxdb_objection: "{{ {'skipped': __influxdb_print.fingerprint.skipped} | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+
 - name: Save the fingerprint
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_backup_dir }}/fingerprint.json"
