@@ -56,6 +56,7 @@ action_groups:
     - influxdb_shard_space_info
     - influxdb_snapshot_info
     - influxdb_transfer
+    - influxdb_trial
     - influxdb_writers_info
     - node_cleanup
     - node_copies

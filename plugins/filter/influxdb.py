@@ -78,6 +78,7 @@ FUNCTIONS = {
         "snapshot_option",
         "stale_baseline",
     ),
+    "_influxdb.trial": ("trial_lines", "trial_outcome", "trial_refusal", "trial_report"),
     "_node.changes": (
         "downtime",
         "swaps",

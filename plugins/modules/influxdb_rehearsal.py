@@ -105,20 +105,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse
-
-try:
-    from typing import Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def properties(service):
-    # type: (str) -> Dict[str, str]
-    """What has to be known of the unit; nothing where there is no systemd."""
-    shown = run_command(["systemctl", "show", "--property", "Environment", service]).out
-    return dict(line.partition("=")[::2] for line in shown.splitlines())
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse, unit_properties
 
 
 def main():
@@ -134,7 +121,7 @@ def main():
         "timeout": {"type": "int", "default": 60},
     }
     module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
-    run(module, lambda: rehearse(module.params, properties, time.time, time.sleep))
+    run(module, lambda: rehearse(module.params, unit_properties, time.time, time.sleep))
 
 
 if __name__ == "__main__":

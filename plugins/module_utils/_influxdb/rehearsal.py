@@ -21,12 +21,12 @@ import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import repack, restart
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,6 +41,27 @@ MOST_LISTENERS = 20
 PAUSE = 0.02
 
 
+def unit_properties(service):
+    # type: (str) -> Dict[str, str]
+    """Return the unit's Environment property; nothing without systemd."""
+    shown = run_command(["systemctl", "show", "--property", "Environment", service]).out
+    return dict(line.partition("=")[::2] for line in shown.splitlines())
+
+
+def input_sections(most):
+    # type: (int) -> List[str]
+    """Return the names that environment variables use for the input sections, up to a number of each kind."""
+    return list(LISTENERS) + ["{0}_{1}".format(name, number) for name in LISTENERS for number in range(most)]
+
+
+def become(owner):
+    # type: (Any) -> None
+    if os.getuid() != owner.pw_uid:
+        os.initgroups(owner.pw_name, owner.pw_gid)
+        os.setgid(owner.pw_gid)
+        os.setuid(owner.pw_uid)
+
+
 def harmless(folder):
     # type: (str) -> Dict[str, str]
     """Variables that keep a server away from the data, the ports and the peers of the one that runs, whatever its configuration says.
@@ -52,8 +73,8 @@ def harmless(folder):
     found.update(INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false")
     for name in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
         found["INFLUXDB_{0}_ENABLED".format(name)] = "false"
-    numbered = ["{0}_{1}".format(name, number) for name in LISTENERS for number in range(MOST_LISTENERS)]
-    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in LISTENERS + tuple(numbered)]:
+    found["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
+    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in input_sections(MOST_LISTENERS)]:
         found["INFLUXDB_{0}BIND_ADDRESS".format(name)] = "127.0.0.1:0"
     return found
 
@@ -73,11 +94,11 @@ def rehearse(params, show, clock, sleep):
 
 def _rehearse(program, params, show, clock, sleep):
     # type: (str, Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-    owner = _owner(params["user"])
+    owner = service_user(params["user"])
     folder = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
     try:
         os.chown(folder, owner.pw_uid, owner.pw_gid)
-        config = _given(params["staged_config"], folder, owner) if params["staged_config"] else params["config"]
+        config = readable_copy(params["staged_config"], folder, owner) if params["staged_config"] else params["config"]
         unit = restart.environment(show(params["service"]).get("Environment", ""), params["environment_files"])
         environ = dict(unit, PATH=PATH, HOME=folder, **harmless(folder))
         log = os.path.join(folder, "log")
@@ -94,7 +115,7 @@ def _rehearse(program, params, show, clock, sleep):
         shutil.rmtree(folder, ignore_errors=True)
 
 
-def _owner(user):
+def service_user(user):
     # type: (str) -> Any
     try:
         return pwd.getpwnam(user)
@@ -102,7 +123,7 @@ def _owner(user):
         raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
 
 
-def _given(source, folder, owner):
+def readable_copy(source, folder, owner):
     # type: (str, str, Any) -> str
     """A copy of a file of root's that the user can read."""
     path = os.path.join(folder, "influxdb.conf")
@@ -115,18 +136,11 @@ def _given(source, folder, owner):
 def _try(program, config, environ, log, owner, limit, clock, sleep):
     # type: (str, str, Dict[str, str], str, Any, int, Callable[[], float], Callable[[float], Any]) -> str
     """Why the server does not come up, "" where it does. It is ended in any case."""
-
-    def become():
-        # type: () -> None
-        os.initgroups(owner.pw_name, owner.pw_gid)
-        os.setgid(owner.pw_gid)
-        os.setuid(owner.pw_uid)
-
     # timeout ends the server where nobody is left to do so. The user may not reach the program's folder, but can start from there.
     argv = ["timeout", "-k", "10", str(limit + 10), "./" + os.path.basename(program), "-config", config]
     with open(os.devnull, "rb") as nothing, open(log, "wb") as output:
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-            argv, stdin=nothing, stdout=output, stderr=output, env=environ, cwd=os.path.dirname(program), preexec_fn=become
+            argv, stdin=nothing, stdout=output, stderr=output, env=environ, cwd=os.path.dirname(program), preexec_fn=lambda: become(owner)
         )
     deadline = clock() + limit
     try:

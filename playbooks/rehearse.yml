@@ -1,0 +1,47 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Collect the rehearsal settings
+  hosts: "{{ fleet_hosts | default('influxdb') }}"
+  gather_facts: false
+  become: false
+  tasks:
+    - name: Collect the node's settings
+      ansible.builtin.import_role:
+        name: dbfleet.upgrade.fleet
+        tasks_from: wish
+      vars:
+        fleet_path: influxdb
+
+- name: Read the packages
+  hosts: localhost
+  gather_facts: false
+  become: false
+  tasks:
+    - name: Start the run
+      ansible.builtin.import_role:
+        name: dbfleet.upgrade.influxdb_rehearse
+        tasks_from: packages
+      vars:
+        influxdb_rehearse_hosts: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
+
+# With localhost in the play, the report is written even if every node becomes unreachable.
+- name: Try the new InfluxDB version on a snapshot of each node
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts | default([])) }}"
+  gather_facts: false
+  become: true
+  tasks:
+    - name: Rehearse the node
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.influxdb_rehearse
+      when: inventory_hostname in hostvars['localhost'].fleet_asked_hosts
+
+- name: Report the rehearsal
+  hosts: localhost
+  gather_facts: false
+  become: false
+  tasks:
+    - name: Report the results
+      ansible.builtin.import_role:
+        name: dbfleet.upgrade.influxdb_rehearse
+        tasks_from: report

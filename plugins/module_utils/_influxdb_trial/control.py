@@ -1,0 +1,128 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What influxdb_trial does: refuse, start, follow or remove a trial."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, replace
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, job, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.supervisor import (
+    Supervisor,
+    wait_for_exit,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["completed", "absent"], "default": "completed"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "run_id": {"type": "str"},
+    "package": {"type": "path"},
+    "package_bytes": {"type": "int", "default": 0},
+    "program": {"type": "path", "default": "/usr/bin/influxd"},
+    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
+    "service": {"type": "str", "default": "influxdb"},
+    "user": {"type": "str", "default": "influxdb"},
+    "environment_files": {"type": "list", "elements": "path", "default": []},
+    "process": {"type": "int"},
+    "memory_limit": {"type": "int", "default": 0},
+    "ready_timeout": {"type": "int", "default": 600},
+    "accept_damage": {"type": "bool", "default": False},
+}  # type: Dict[str, Dict[str, Any]]
+ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster"))
+
+PAUSE = 0.05
+STOP_SECONDS = 300
+
+
+def trial(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    workspace = Workspace(params["state_dir"])
+    if params["state"] == "absent":
+        changed = os.path.exists(workspace.path)
+        if changed and not check_mode:
+            _remove(workspace)
+        return {"changed": changed}
+    if check_mode:
+        return dict(_plan(params, workspace), changed=False)
+    if not params["resume"] and not workspace.is_in_use():
+        _start(params, workspace)
+    if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
+        raise FleetError("Another trial is using {0}".format(plain(workspace.path)), remedy="wait for it, or remove it with state=absent")
+    return dict(_follow(params, workspace), changed=False)
+
+
+def _plan(params, workspace):
+    # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
+    dirs = snapshot.directories(params)
+    if not catalog.exists(dirs["meta"]):
+        raise FleetError("{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported")
+    enclosing = [plain(top) for top in dirs.values() if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)]
+    if enclosing:
+        raise FleetError("The state directory is inside {0}".format(some(enclosing)), remedy="choose another one", reason="unsupported")
+    rehearsal.service_user(params["user"])
+    production = resources.process_memory(params["process"])
+    limit = resources.memory_limit(params["memory_limit"] * resources.MIB, production, *resources.node_memory())
+    plan = resources.disk_plan(dirs, workspace.storage_for(dirs["data"]), workspace.path, params["package_bytes"])
+    return dict(plan, memory_limit_bytes=limit, production_memory_bytes=production or None)
+
+
+def _start(params, workspace):
+    # type: (Dict[str, Any], Workspace) -> None
+    """The supervisor inherits the lock."""
+    plan = _plan(params, workspace)
+    make_folder(os.path.dirname(workspace.path))
+    make_folder(workspace.path)
+    if workspace.lock.take({"run_id": params["run_id"]}):
+        workspace.remove_data()
+        for stale in (workspace.status, workspace.result, workspace.log):
+            remove_entry(stale)
+        replace(workspace.lease, b"")
+        detach(Supervisor(params, workspace, plan).run, workspace.log)
+        workspace.lock.release()
+
+
+def _follow(params, workspace):
+    # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
+    deadline, status = time.time() + (params["interval"] or float("inf")), {}  # type: float, Dict[str, Any]
+    while workspace.is_in_use():
+        with unless_removed():
+            os.utime(workspace.lease, None)
+        result, status = read_json(workspace.result), read_json(workspace.status)
+        if result:
+            return result
+        if time.time() > deadline:
+            return {"resume": "trial-in-progress", "phase": status.get("phase", "unpacking"), "progress": status.get("progress", {})}
+        time.sleep(PAUSE)
+    wait_for_exit(status.get("pid"))
+    workspace.remove()
+    raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")
+
+
+def _remove(workspace):
+    # type: (Workspace) -> None
+    remove_entry(workspace.lease)
+    deadline = time.time() + STOP_SECONDS
+    while workspace.is_in_use():
+        if time.time() > deadline:
+            raise FleetError("The trial in {0} did not stop within {1} seconds".format(plain(workspace.path), STOP_SECONDS))
+        time.sleep(PAUSE)
+    workspace.remove()

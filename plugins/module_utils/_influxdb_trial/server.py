@@ -1,0 +1,127 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The trial server: an influxd with the service's user and configuration, isolated from production's paths, ports and peers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import fcntl
+import io
+import os
+import re
+import resource
+import signal
+import subprocess
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import finish, monotonic
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+HTTP_ADDRESS = re.compile(r"Listening on HTTP.*?(127\.0\.0\.1:\d+)")
+OUT_OF_MEMORY = re.compile(r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed")
+THREAD_STACK = 1 << 20
+"""Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""
+OPEN_FILES = 65536
+"""The limit in the vendor's unit."""
+
+
+def environment(unit, home, config):
+    # type: (Dict[str, str], str, str) -> Dict[str, str]
+    """Return the unit's variables with the overrides of a trial. config: the text of the configuration."""
+    found = dict(unit, PATH=PATH, HOME=home, TMPDIR=home, **rehearsal.harmless(home))
+    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(config.count("[[") + 1)
+    found.update(("INFLUXDB_{0}_ENABLED".format(name), "false") for name in disabled)
+    return found
+
+
+class Server(object):
+    """dirs: where its data must be before start(). It runs until the supervisor kills the worker's process group."""
+
+    def __init__(self, params, home, limit):
+        # type: (Dict[str, Any], str, int) -> None
+        self.dirs = {part: os.path.join(home, part.upper()) for part in ("meta", "data", "wal")}
+        self.process = None  # type: Any
+        self._params = params
+        self._home = home
+        self._limit = limit
+        self._log = os.path.join(home, "log")
+        self._owner = rehearsal.service_user(params["user"])
+        self._started = 0.0
+        os.mkdir(home, 0o700)
+        os.chown(home, self._owner.pw_uid, self._owner.pw_gid)
+
+    def start(self, program):
+        # type: (str) -> None
+        """Only root may enter the parent directories, so the server reaches its own through an inherited descriptor."""
+        config = rehearsal.readable_copy(self._params["config"], self._home, self._owner)
+        stated = rehearsal.unit_properties(self._params["service"]).get("Environment", "")
+        descriptor = os.open(self._home, os.O_RDONLY)
+        fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
+        home = "/proc/self/fd/{0}".format(descriptor)
+        environ = environment(restart.environment(stated, self._params["environment_files"]), home, read_text(config))
+        argv = ["./" + os.path.basename(program), "-config", os.path.join(home, os.path.basename(config))]
+        self._started = monotonic()
+        with open(self._log, "wb") as log:
+            self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
+                argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(program), close_fds=False, preexec_fn=self._confine
+            )
+        os.close(descriptor)
+
+    def _confine(self):
+        # type: () -> None
+        with open("/proc/self/oom_score_adj", "w") as score:
+            score.write("1000")
+        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        try:
+            resource.setrlimit(resource.RLIMIT_NOFILE, (max(hard, OPEN_FILES),) * 2)
+        except ValueError:  # a container may not raise its hard limit
+            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        rehearsal.become(self._owner)
+        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, self._limit)):
+            resource.setrlimit(kind, (limit, limit))
+
+    def wait(self):
+        # type: () -> Dict[str, Any]
+        """Wait until the server is up. Return its url and startup_seconds."""
+        address, line = None, ""
+        with io.open(self._log, "rb") as log:
+            while not (address and rehearsal.IS_UP.search(line)):
+                more = native(log.readline().decode("utf-8", "replace"))
+                line = more if line.endswith("\n") else line + more
+                address = HTTP_ADDRESS.search(line) or address
+                if monotonic() - self._started > self._params["ready_timeout"]:
+                    raise FleetError("The trial server did not start within {0} seconds".format(self._params["ready_timeout"]))
+                if not more:
+                    self.ensure_running(0)
+                    time.sleep(rehearsal.PAUSE)
+        url = "{0}://{1}".format(self._params["url"].partition(":")[0], address.group(1))
+        return {"url": url, "startup_seconds": round(monotonic() - self._started, 2)}
+
+    def ensure_running(self, seconds):
+        # type: (float) -> None
+        """Raise FleetError with the cause if the server exits within a time."""
+        code = finish(self.process, seconds)
+        if code is None:
+            return
+        log = read_text(self._log)
+        if OUT_OF_MEMORY.search(log):
+            raise FleetError(resources.over_limit(self._limit))
+        if code == -signal.SIGKILL:
+            raise FleetError("The trial server was killed, possibly by the kernel's OOM killer")
+        cause = complaint(log.splitlines()) or "".join(log.splitlines()[-1:]) or "no output"
+        raise FleetError("The trial server exited with status {0}: {1}".format(code, cause))

@@ -1,0 +1,196 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_trial
+short_description: Try an InfluxDB version on a snapshot of a running server's data
+version_added: 0.1.0
+description:
+  - Checks the files of a standalone InfluxDB 0.12 or later, takes a snapshot while it serves, starts another C(influxd) on a clone of
+    the snapshot, and verifies that server as M(dbfleet.upgrade.influxdb_data_verify) does.
+  - The trial server listens on loopback only and has a memory limit. Inputs, subscriptions, continuous queries, retention and usage
+    reporting are off. The server and its data are removed before the result is returned.
+  - The task fails if the node lacks memory or disk space. If the trial itself fails, see RV(problem) and RV(comparison).
+author:
+  - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_folders
+attributes:
+  check_mode:
+    description: Checks memory and disk space and returns the limits. Starts and writes nothing.
+    support: full
+  diff_mode:
+    description: Not supported.
+    support: none
+options:
+  state:
+    description:
+      - V(completed) runs a trial to its end.
+      - V(absent) stops any trial and removes its directory. Otherwise that happens O(reconnect_timeout) seconds after the last call.
+    type: str
+    choices: [completed, absent]
+    default: completed
+  state_dir:
+    description: The state directory. The trial uses C(trial) below it.
+    type: path
+    default: /var/lib/dbfleet
+  run_id:
+    description: Identifies the trial, so that a repeated call follows it instead of starting another. Required with O(state=completed).
+    type: str
+  package:
+    description: A package file on the node that contains O(program). It is unpacked, not installed.
+    type: path
+  package_bytes:
+    description: The disk space to allow for the package and its unpacked files.
+    type: int
+    default: 0
+  program:
+    description: The C(influxd) to try, in O(package) or else on the node.
+    type: path
+    default: /usr/bin/influxd
+  config:
+    description: The configuration for the trial server. Its directories and addresses are overridden.
+    type: path
+    default: /etc/influxdb/influxdb.conf
+  service:
+    description: The service whose environment variables the trial server gets.
+    type: str
+    default: influxdb
+  user:
+    description: The user of the service.
+    type: str
+    default: influxdb
+  environment_files:
+    description: The environment files of the service.
+    type: list
+    elements: path
+    default: []
+  process:
+    description: The process ID of the production server. Without O(memory_limit), as much memory as it uses must be spare.
+    type: int
+  memory_limit:
+    description: MiB that the trial server may allocate. V(0) allows the available memory less a reserve for production.
+    type: int
+    default: 0
+  ready_timeout:
+    description: Seconds within which the trial server must start.
+    type: int
+    default: 600
+  accept_damage:
+    description: Continue if production's files are damaged.
+    type: bool
+    default: false
+  level:
+    description:
+      - V(points) reads every value.
+      - V(series) reads the indexes of the TSM files and queries each series and field, but skips the other values.
+      - V(metadata) queries no data.
+      - A verification uses the level of the saved baseline, if there is one.
+    type: str
+    choices: [metadata, series, points]
+    default: points
+  url:
+    description: The production server's HTTP API as seen from the node itself. Proxies are not used.
+    type: str
+    default: http://127.0.0.1:8086
+  certificate:
+    description:
+      - For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+      - Without it, the certificate is verified against the node's certificate authorities.
+    type: path
+  username:
+    description: An administrator, if authentication is enabled.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
+  timeout:
+    description: Seconds to wait for a response. A query that takes longer is split.
+    type: int
+    default: 30
+  interval:
+    description: Seconds between progress lines. V(0) shows none.
+    type: float
+    default: 20
+  reconnect_timeout:
+    description: Seconds for which the controller retries after it has lost the connection to the node.
+    type: int
+    default: 300
+  resume:
+    description: The state of an unfinished call. The action plugin sets it.
+    type: str
+"""
+
+EXAMPLES = r"""
+- name: Try 1.12.4 on this node's data
+  dbfleet.upgrade.influxdb_trial:
+    run_id: before-1.12.4
+    package: /root/influxdb_1.12.4_amd64.deb
+    memory_limit: 8192
+  register: trial
+  failed_when: trial is failed or trial.comparison | dbfleet.upgrade.fleet('objection', []) != ''
+"""
+
+RETURN = r"""
+problem:
+  description: Why the trial did not reach a comparison; empty if it did.
+  returned: after a trial
+  type: str
+comparison:
+  description: The result of the verification, as M(dbfleet.upgrade.influxdb_data_verify) returns it. Empty if there is a RV(problem).
+  returned: after a trial
+  type: dict
+version:
+  description: The version that the trial server reported; null if it did not start.
+  returned: after a trial
+  type: str
+startup_seconds:
+  description: The time from the start of the process until it served; null if it never did.
+  returned: after a trial
+  type: float
+peak_memory_bytes:
+  description: The most memory that the trial server used, without mapped files; null if it never ran.
+  returned: after a trial
+  type: int
+production_memory_bytes:
+  description: The memory that O(process) used before the trial, without mapped files.
+  returned: with O(state=completed)
+  type: int
+memory_limit_bytes:
+  description: The memory limit of the trial server.
+  returned: with O(state=completed)
+  type: int
+disk_bytes:
+  description: The disk space that the trial needs to start.
+  returned: with O(state=completed)
+  type: int
+snapshot_mode:
+  description: V(link) if TSM files are hard-linked, V(copy) if they must be copied.
+  returned: with O(state=completed)
+  type: str
+reason:
+  description: V(memory), V(disk) or V(unsupported).
+  returned: when the trial is refused
+  type: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.control import ARGUMENTS, trial
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(ARGUMENTS, required_if=[("state", "completed", ["run_id"])], supports_check_mode=True)
+    run(module, lambda: trial(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

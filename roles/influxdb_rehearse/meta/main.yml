@@ -1,0 +1,14 @@
+---
+galaxy_info:
+  author: dbfleet contributors
+  description: Trial of a new InfluxDB version on a snapshot of a node's data
+  license: GPL-3.0-or-later
+  min_ansible_version: "2.16"
+  platforms:
+    - name: Debian
+      versions: [all]
+    - name: EL
+      versions: [all]
+    - name: Ubuntu
+      versions: [all]
+dependencies: []
