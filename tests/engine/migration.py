@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import http.client
 import json
 import os
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -24,6 +26,12 @@ needs_cluster = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIA
 
 def in_foreground(action, _log):
     action()
+
+
+def post(server, path, body):
+    with closing(http.client.HTTPConnection(server.host, server.port, timeout=60)) as connection:
+        connection.request("POST", path, body)
+        return connection.getresponse().status == 204
 
 
 def rows(server, statement="SELECT * FROM /.*/ GROUP BY *", database="db"):
@@ -53,6 +61,11 @@ class Migration:
         params = {"metadata": stored, "replication": 2, "passwords": passwords or {}, "continuous_queries": True}
         client = connect(self.params(host=self.target.host, port=self.target.port))
         return metadata_copy.copy_metadata(params, client, False)
+
+    def write_to_target(self, lines):
+        """Write as a client, and wait for all replicas."""
+        text = lines if isinstance(lines, str) else "\n".join(lines)
+        assert post(self.target, "/write?db=db&consistency=all", text.encode())
 
     def transfer(self, check_mode=False, spawn=in_foreground, **options):
         return Call(transfer.Transfer, self.params(**options), check_mode, spawn).perform()

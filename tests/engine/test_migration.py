@@ -47,7 +47,7 @@ def test_production_data_arrives_from_moved_directories(migration, server, model
 def test_values_that_clients_changed_in_the_target_stay(migration, server):
     server.write("db", points('orders,id={n} state="open"'))
     migration.transfer()
-    migration.target.write("db", f'orders,id=0 state="paid" {MONDAY}')
+    migration.write_to_target(f'orders,id=0 state="paid" {MONDAY}')
     server.write("db", f'orders,id=late state="open" {MONDAY}')
     sent = migration.transfer()
     assert (sent["stored_values"], sent["conflicting_values"]) == (1, 1)
@@ -76,11 +76,11 @@ def test_a_continuous_query_on_half_an_interval_is_a_note(migration, server):
     migration.transfer()
     today = time.time_ns() // DAY * DAY
     server.write("db", f"per.day count=48i {today}")
-    migration.target.write("db", f"per.day count=177i {today}")
+    migration.write_to_target(f"per.day count=177i {today}")
     migration.transfer()
     result = migration.compare()
     assert result["equal"] and "has 177i" in result["comparison"]["notes"][0]
-    migration.target.write("db", f"per.day count=6i {MONDAY}")
+    migration.write_to_target(f"per.day count=6i {MONDAY}")
     assert migration.counts() == (0, 1, 0)
 
 
@@ -88,7 +88,7 @@ def test_a_surplus_does_not_hide_missing_values(migration, server):
     migration.transfer()
     now = time.time_ns()
     server.write("db", points("m v=1", 213, now, 2))
-    migration.target.write("db", points("m v=1", 500, now + 1, 2))
+    migration.write_to_target(points("m v=1", 500, now + 1, 2))
     result = migration.compare(accept=["values-extra", "values-different", "values-unsent"])
     assert (result["equal"], result["behind"], result["missing_values"], result["extra_values"]) == (
         False,
@@ -171,7 +171,7 @@ def test_shards_from_before_a_change_of_duration_keep_their_bounds(migration, se
 
 def test_rejected_values_are_saved_and_can_be_accepted(migration, server):
     server.write("db", points("m good={n},bad={n}.5"))
-    migration.target.write("db", f"m bad=1i {MONDAY + DAY}")
+    migration.write_to_target(f"m bad=1i {MONDAY + DAY}")
     failure = migration.failure()
     assert (failure["reason"], failure["stored_values"], len(migration.unsent())) == ("refused", 200, 200)
     assert "field type conflict" in failure["msg"]
@@ -220,7 +220,7 @@ def test_a_long_field_is_narrowed_in_several_passes_and_windows(migration, serve
     monkeypatch.setattr(narrowing, "VALUES_IN_MEMORY", 10)
     lines = points("m v={n}", 10000, step=60 * SECOND)
     server.write("db", lines)
-    migration.target.write("db", [line for number, line in enumerate(lines) if number % 100])
+    migration.write_to_target([line for number, line in enumerate(lines) if number % 100])
     assert migration.counts() == (100, 0, 0)
 
 
@@ -228,7 +228,7 @@ def test_a_target_that_only_speaks_json(migration, server, monkeypatch):
     monkeypatch.setattr(reader, "MSGPACK", "*/*")
     server.write("db", [*points('m,t=ü whole={n},mixed={n}e-1,i={n}i,s="é",b=t'), f"m big=1e20 {MONDAY}"])
     migration.transfer()
-    migration.target.write("db", f"m,t=ü whole=7 {MONDAY}")
+    migration.write_to_target(f"m,t=ü whole=7 {MONDAY}")
     assert migration.counts() == (0, 1, 0)
     assert "JSON" in migration.compare()["comparison"]["notes"][-1]
 

@@ -9,14 +9,12 @@ DBFLEET_SEEDS=50 tries more seeds.
 
 from __future__ import annotations
 
-import http.client
 import os
 import random
 import struct
-from contextlib import closing
 
 import pytest
-from migration import rows
+from migration import post, rows
 
 from dbfleet_lab.production_model import WEEK
 
@@ -24,12 +22,6 @@ SEEDS = range(int(os.environ.get("DBFLEET_SEEDS", "2")))
 PIECES = rb"a|b|Z|\ |\,|\=".split(b"|") * 3 + b'\\ \\\\ " \\" \' # %s / \\\n \t \r \0 \xff = \xc3\xa9'.split(b" ")
 NUMBERS = b"-0 0 1 5e-324 1.7976931348623157e308 1e21 -33i 0i 255i 7u t F".split()
 NUMBERS += [b"%di" % (2**63 - 1), b"%di" % -(2**63), b"%du" % (2**64 - 1)]
-
-
-def post(server, path, body):
-    with closing(http.client.HTTPConnection(server.host, server.port, timeout=60)) as connection:
-        connection.request("POST", path, body)
-        return connection.getresponse().status == 204
 
 
 def name(rng):
@@ -57,13 +49,13 @@ def test_accepted_points_arrive_equal_or_are_named(migration, server, seed):
             and measurement.lstrip(b"\t\0")[:1] != b"#"
         ):
             accepted.add(stamp)
-        if any(mark in measurement + tags + fields for mark in (b"\0", b"\t", b"\\\\")):
+        if any(mark in measurement + tags + fields for mark in (b"\0", b"\xff", b"\t", b"\\\\")):
             exotic.add(stamp)
         if number == 150:
             server.flush()
     sent = migration.transfer(accept=["values-unsent"])
     named = {one["time"] for one in migration.unsent()}
-    assert len(named) < len(accepted) / 4 and sent["refused_values"] == len(migration.unsent())
+    assert len(named) < len(accepted) / 2 and sent["refused_values"] == len(migration.unsent())
     assert named <= exotic
     expected = {key: found for key, found in rows(server).items() if key[-1] not in named}
     for node in migration.nodes:
@@ -71,7 +63,11 @@ def test_accepted_points_arrive_equal_or_are_named(migration, server, seed):
         assert arrived == expected
         assert accepted - named <= {key[-1] for key in arrived}
     record = migration.compare(accept=["values-unsent"])["comparison"]
-    assert (record["differences"], record["skipped"], record["after"]["values"]) == ([], [], sent["stored_values"])
+    assert (record["differences"], record["partial_accepted"], record["after"]["values"]) == (
+        [],
+        True,
+        sent["stored_values"],
+    )
 
 
 def remote_write(label, number):
@@ -131,6 +127,6 @@ def test_every_mutation_of_the_target_is_found_and_classified(migration, server,
             if step.startswith("D"):
                 migration.target.query(step, "db")
             else:
-                assert post(migration.target, "/write?db=db&consistency=all", step)
+                migration.write_to_target(step)
         total = tuple(map(sum, zip(total, effect, strict=True)))
         assert migration.counts() == total, steps

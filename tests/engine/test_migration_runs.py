@@ -96,6 +96,15 @@ def test_a_killed_transfer_resumes_and_restores_the_shard_duration(migration, se
     assert migration.target.query("SHOW RETENTION POLICIES ON db")[0]["values"][0][2] == "168h0m0s"
 
 
+def test_a_shard_that_a_client_creates_during_the_transfer_is_not_overwritten(migration):
+    def write_first(action, _log):
+        migration.write_to_target("m v=177 1")
+        action()
+
+    assert migration.transfer(spawn=write_first)["conflicting_values"] == 1
+    assert 177 in rows(migration.target).values()
+
+
 def hold(monkeypatch, kind, is_released):
     process = kind.process
 

@@ -27,7 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.tally import Tally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -177,7 +177,7 @@ class Comparison(job.Job):
         if not all(reader.is_typed for reader in self.readers):
             record["notes"].append("The target responds in JSON, which does not distinguish a whole float from an integer")
         self.record.update({kind + "_values": self._total.count(kind) for kind in COUNTED})
-        self.record.update(comparison=record, equal=coverage(record) == "same")
+        self.record.update(comparison=record, equal=not objection(record))
 
 
 def _counted(found, stored):

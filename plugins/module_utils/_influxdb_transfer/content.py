@@ -92,7 +92,7 @@ class Content(object):
 
     def _field(self, names, columns, first, last, obstacle):
         # type: (Chunk, List[Any], int, int, str) -> Iterator[Chunk]
-        obstacle = obstacle or ("" if line_protocol.carries_field(names.field) else UNCARRIED)
+        obstacle = obstacle or (_unless_utf8(names.field) if line_protocol.carries_field(names.field) else UNCARRIED)
         is_plain = line_protocol.is_plain(names.series + b" " + names.field)
         for times, values in self._runs(names, columns, first, last):
             for at in range(0, len(times), CHUNK_SIZE):
@@ -161,6 +161,12 @@ def _obstacle(series, measurement):
         return UNCARRIED
     has_nul_in_tags = series.count(b"\0") > measurement.count(b"\0")
     return UNREADABLE if has_nul_in_tags or measurement in SYSTEM_NAMES or MISINDEXED.search(measurement) else ""
+
+
+def _unless_utf8(name):
+    # type: (bytes) -> str
+    """Data nodes exchange field names as JSON, which replaces invalid UTF-8."""
+    return "" if name.decode("utf-8", "replace").encode("utf-8") == name else UNREADABLE
 
 
 def _interleaved(streams):

@@ -75,17 +75,6 @@ class Reader(object):
             self._measurements[database] = {row[0] for _number, series in found for row in series.get(b"values") or ()}
         return self._measurements[database]
 
-    def is_empty(self, place, first, last):
-        # type: (Any, int, int) -> bool
-        """Whether a time range is known to have no values. Reads at most the first series of the response."""
-        statement = _select(place, u"/.*/", first, last) + u" LIMIT 1"
-        try:
-            return not self._retried(lambda: any(self._series(place.database, [statement])))
-        except QueryFailed:
-            return False
-        finally:
-            self.close()
-
     def digests(self, place, selections):
         # type: (Any, List[Any]) -> Dict[bytes, Any]
         """Return the digest of each selected measurement; None where the server rejects the query."""

@@ -36,7 +36,7 @@ Extent = collections.namedtuple("Extent", ["first", "last", "id"])
 
 def extent(start, end, number):
     # type: (int, int, int) -> Extent
-    """The bounds of the earliest and the latest possible shard group can overflow in the metastore."""
+    """The start of the earliest possible shard group overflows in the metastore."""
     return Extent(max(start, FIRST_TIME) if start < end else FIRST_TIME, min(end - 1, LAST_TIME), number)
 
 

@@ -77,6 +77,9 @@ class Tally(object):
             else:
                 (notes if kind in EXPECTED else differences).append(text + (" [{0}]".format(waiver) if waiver else ""))
         values = self.data["values"]
+        # Accepted losses make the comparison partial, so that no report claims that all data has moved.
+        is_waived = bool(self.count(UNSENT)) and unsent.ACCEPT in accepted
+        left_behind = ["{0} that cannot be transferred".format(plural(self.count(UNSENT), "value"))] if is_waived else []
         return {
             "level": "points",
             "method": "digest",
@@ -84,7 +87,8 @@ class Tally(object):
             "after": {"shards": shards, "values": values - self.count(MISSING) - self.count(UNSENT)},
             "differences": differences,
             "notes": notes,
-            "skipped": skipped,
+            "skipped": skipped + left_behind,
+            "partial_accepted": is_waived and not skipped,
             "sentence": self._sentence(shards, skipped),
         }
 

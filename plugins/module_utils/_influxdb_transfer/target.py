@@ -60,6 +60,18 @@ class Target(object):
         near = found[max(0, bisect.bisect(found, (span.first,)) - 1) : bisect.bisect(found, (span.last + 1,))]
         return sorted({number for _first, last, ids in near if last >= span.first for number in ids})
 
+    def is_empty(self, place, first, last):
+        # type: (Place, int, int) -> bool
+        """Whether a time range is known to have no values. Clients may have created a shard since the last listing."""
+        source = u".".join(quote(to_text(name)) for name in place)
+        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(source, first, last)
+        try:
+            return not self.nodes.query(statement, place.database)
+        except FleetError as error:
+            if error.facts.get("reason") != "server":
+                raise
+            return False
+
     def require(self, policies):
         # type: (Dict[Place, Dict[str, Any]]) -> None
         """Fail unless each policy of the source exists here and retains data at least as long."""

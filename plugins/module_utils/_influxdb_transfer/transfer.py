@@ -47,6 +47,8 @@ OPTIONS = dict(
 SHOWN = 5
 CHECKPOINT_INTERVAL = 30
 """Seconds. A checkpoint lists all shards of the target, so one per span would take quadratic time."""
+SMALL_SPAN, SPANS_IN_FLIGHT = 1 << 18, 32
+"""Spans of at most so many bytes overlap, because their cost is the wait for the target to create a shard."""
 HOUR = 3600 * BILLION
 YEAR_ONE = -62135596800 * BILLION
 """Shard groups start at multiples of their duration, counted from this time."""
@@ -69,6 +71,7 @@ class Transfer(job.Job):
         self._overwrites = params["conflicts"] == "overwrite"
         self._writer = None  # type: Any
         self._expired = 0
+        self._in_flight = []  # type: List[Tuple[Any, Baseline, unsent.Unsent]]
         self._unsaved = []  # type: List[Tuple[Any, Dict[str, Any]]]
         self._saved_at = time.time()
         self.plan(self.source.spans, [span for span in self.source.spans if self._is_due(span)])
@@ -89,34 +92,42 @@ class Transfer(job.Job):
         self._writer = Writer(self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep)
         try:
             super(Transfer, self).work()
+            self._settle()
         finally:
             self._writer.close()
             self._count()
+            self._restore_shard_duration()
         self._checkpoint()
 
     def process(self, span):
         # type: (Any) -> None
-        version = self.version(span)
+        version, left_out = self.version(span), unsent.Unsent(span.place, self.state.unsent_file(span))
+        self._writer.begin(span.place, left_out.add)
         try:
-            with Content(span) as content, unsent.Unsent(span.place, self.state.unsent_file(span)) as left_out:
-                self._writer.begin(span.place, left_out.add)
-                try:
-                    baseline = self._transfer(span, content, left_out)
-                finally:
-                    self._writer.settle()
+            with Content(span) as content:
+                baseline = self._transfer(span, content, left_out)
+            self._in_flight.append((span, baseline._replace(version=version, held_back=left_out.held_back), left_out))
         except (Damaged, QueryFailed) as error:
             self.record["unread"].append("Shard {0}: {1}".format(span.name, error))
-            return
-        finally:
+        if span.bytes > SMALL_SPAN or len(self._in_flight) >= SPANS_IN_FLIGHT or self.state.read("altered"):
+            self._settle()
             self._restore_shard_duration()
-        self.state.save_baseline(span, baseline._replace(version=version, held_back=left_out.held_back))
-        self.record["refused_values"] += left_out.count
-        for reason in left_out.reasons:
-            unsent.add_reason(self.record["refused"], reason)
-        self._count()
-        self._unsaved.append((span, {"version": version, "unsent": left_out.count}))
         if time.time() - self._saved_at >= CHECKPOINT_INTERVAL:
             self._checkpoint()
+
+    def _settle(self):
+        # type: () -> None
+        """Wait for the target's responses, and only then record the spans as sent."""
+        self._writer.settle()
+        for span, baseline, left_out in self._in_flight:
+            left_out.save()
+            self.state.save_baseline(span, baseline)
+            self.record["refused_values"] += left_out.count
+            for reason in left_out.reasons:
+                unsent.add_reason(self.record["refused"], reason)
+            self._unsaved.append((span, {"version": baseline.version, "unsent": left_out.count}))
+        self._in_flight = []
+        self._count()
 
     def _transfer(self, span, content, left_out):
         # type: (Any, Content, unsent.Unsent) -> Baseline
@@ -125,12 +136,12 @@ class Transfer(job.Job):
             self._expired += content.count(max(span.first, self.source.first), min(first - 1, last))
         if first > last:
             return Baseline(None, (first, last), 0, {}, {})
-        readers = [reader for reader in self.readers if reader.is_up()] or self.readers
         chunks = content.chunks(first, last, hold_back=left_out.add)
-        if not self.target.shards(span) and readers[0].is_empty(span.place, first, last):
+        if not self.target.shards(span) and self.target.is_empty(span.place, first, last):
             self._use_shard_duration(span)
             return Baseline(None, (first, last), 0, digests.of(self._send(chunk) for chunk in chunks), {})
         stored = digests.of(chunks)
+        readers = [reader for reader in self.readers if reader.is_up()] or self.readers
         return Baseline(None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored))
 
     def _send(self, chunk):
@@ -175,6 +186,7 @@ class Transfer(job.Job):
         length, current = span.last + 1 - span.first, self.target.policies[span.place].shard_duration
         is_as_on_source = current == self.source.policies[span.place]["shard_group_duration_ns"]
         if is_as_on_source and HOUR <= length < current and (span.first - YEAR_ONE) % length == 0:
+            self._settle()
             self.state.write("altered", {"place": span.place, "duration": current}, durable=True)
             self.target.set_shard_duration(span.place, length)
 

@@ -49,7 +49,7 @@ def add_reason(reasons, new):
 
 
 class Unsent(object):
-    """Collects the unsent values of a span, from any thread. As a context manager, it replaces a file of JSON lines with them."""
+    """Collects the unsent values of a span, from any thread. save() replaces a file of JSON lines with them."""
 
     def __init__(self, place, path):
         # type: (Any, str) -> None
@@ -60,18 +60,14 @@ class Unsent(object):
         self._file = None  # type: Any
         self._lock = threading.Lock()
 
-    def __enter__(self):
-        # type: () -> Unsent
-        return self
-
-    def __exit__(self, error, *_details):
-        # type: (Any, *Any) -> None
+    def save(self):
+        # type: () -> None
         if self._file:
             with self._file:
                 self._file.flush()
                 os.fsync(self._file.fileno())
             os.rename(self._path + ".new", self._path)
-        elif not error and os.path.exists(self._path):
+        elif os.path.exists(self._path):
             os.remove(self._path)
 
     def add(self, reason, values):

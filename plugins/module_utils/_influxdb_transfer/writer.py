@@ -52,8 +52,9 @@ LENIENT = 300.0
 class Batch(object):
     """The content of one request. Consecutive fields of a series with the same timestamps share their lines."""
 
-    def __init__(self):
-        # type: () -> None
+    def __init__(self, place, on_refusal):
+        # type: (Any, Any) -> None
+        self.place, self.on_refusal = place, on_refusal
         self.count = self.size = 0
         self._tables = []  # type: List[Any]
 
@@ -85,14 +86,12 @@ class Batch(object):
 
 
 class Writer(object):
-    """Call begin(), add() and settle() for each span. stored and expired count values."""
+    """Call begin() and add() for each span, then settle(). stored and expired count values."""
 
     def __init__(self, servers, connections, patience, clock, sleep):
         # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any]) -> None
         self.stored = self.expired = 0
-        self._place = None  # type: Any
-        self._on_refusal = None  # type: Any
-        self._batch = Batch()
+        self._batch = Batch(None, None)
         self._was_plain = True
         self._clock = clock
         self._lenient_until = clock()
@@ -110,7 +109,8 @@ class Writer(object):
     def begin(self, place, on_refusal):
         # type: (Any, Callable[[str, List[Value]], None]) -> None
         """on_refusal(reason, values) is called from the writer's threads."""
-        self._place, self._on_refusal = place, on_refusal
+        self._submit()
+        self._batch = Batch(place, on_refusal)
 
     def add(self, series, field, times, literals):
         # type: (bytes, bytes, Sequence[int], List[bytes]) -> None
@@ -158,27 +158,27 @@ class Writer(object):
         # type: () -> None
         if self._batch.count:
             self._jobs.put(self._batch)
-            self._batch = Batch()
+            self._batch = Batch(self._batch.place, self._batch.on_refusal)
 
     def _work(self, nodes):
         # type: (Nodes) -> None
         for batch in iter(self._jobs.get, None):
             try:
-                if not self._problem and self._post(nodes, batch.text(), batch.count):
-                    self._isolate(nodes, batch.values())
+                if not self._problem and self._post(nodes, batch.place, batch.text(), batch.count):
+                    self._isolate(nodes, batch, batch.values())
             except Exception as error:
                 self._problem = error
             finally:
                 self._jobs.task_done()
         nodes.close()
 
-    def _isolate(self, nodes, values):
-        # type: (Nodes, List[Value]) -> None
+    def _isolate(self, nodes, batch, values):
+        # type: (Nodes, Batch, List[Value]) -> None
         """Resend values one per line, in ever smaller requests, until each request is stored or refused as a whole.
 
         A server drops a whole line for one field, and reports only the first shard that refuses (coordinator/points_writer.go).
         """
-        error = self._post(nodes, b"".join(map(line_protocol.line, values)), len(values))
+        error = self._post(nodes, batch.place, b"".join(map(line_protocol.line, values)), len(values))
         if not error:
             return
         found = DROPPED.search(error)
@@ -186,18 +186,18 @@ class Writer(object):
         reason = DROPPED.sub("", error.rpartition(PARTIAL)[2])
         if len(values) not in (1, dropped):
             for part in split(values, error, dropped):
-                self._isolate(nodes, part)
+                self._isolate(nodes, batch, part)
         elif EXPIRED.match(reason):
             with self._counting:
                 self.expired += len(values)
         else:
-            self._on_refusal(reason, values)
+            batch.on_refusal(reason, values)
 
-    def _post(self, nodes, lines, count):
-        # type: (Nodes, bytes, int) -> str
+    def _post(self, nodes, place, lines, count):
+        # type: (Nodes, Any, bytes, int) -> str
         """Return why the target did not store all values, or ""."""
         level = ONE if self._clock() < self._lenient_until else ALL
-        request = ("POST", _path(self._place, level), _compressed(lines), {"Content-Encoding": "gzip"})
+        request = ("POST", _path(place, level), _compressed(lines), {"Content-Encoding": "gzip"})
         reply = nodes.send(*request)
         text = connection.error_text(reply.text)
         if reply.code == 204:
@@ -214,7 +214,7 @@ class Writer(object):
             if failing:
                 raise _full(failing, text)
             self._lenient_until = self._clock() + LENIENT
-            return self._post(nodes, lines, count)
+            return self._post(nodes, place, lines, count)
         return text or "HTTP status {0}".format(reply.code)
 
     def _failing(self, nodes):
