@@ -111,7 +111,7 @@ class Worker(object):
     def _verify(self, server):
         # type: (Server) -> None
         params = dict(self._params, url=self._status["url"], **{part + "_dir": plain(path) for part, path in server.dirs.items()})
-        self._report(version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(params["timeout"]).version)
+        self._report(version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(self._params["timeout"]).version)
         try:
             comparison = self._complete("verification", Verification(params))["comparison"]
         except FleetError:

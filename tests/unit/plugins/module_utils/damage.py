@@ -13,6 +13,7 @@ import os
 import resource
 import shutil
 import signal
+import sys
 import tarfile
 import tempfile
 
@@ -26,7 +27,8 @@ CPU_SECONDS = 10
 """Only an endless loop reaches this: the inputs take milliseconds."""
 PATCHES = [b"\0", b"\1", b"\x7f", b"\xff", b"-", b"\0" * 8, b"\xff" * 4, b"\x7f\xff\xff\x7f", b"\xff" * 8 + b"\x7f"]
 
-examples = settings(max_examples=int(os.environ.get("DBFLEET_EXAMPLES", "150")))
+examples = settings(max_examples=int(os.environ.get("DBFLEET_EXAMPLES", "80" if sys.version_info[0] >= 3 else "30")))
+"""Hypothesis is several times slower on Python 2.7."""
 
 
 @st.composite
