@@ -100,6 +100,16 @@ def test_a_data_node_whose_new_release_fails_serves_with_the_old_one(cluster: Cl
     assert cluster.releases() == {**dict.fromkeys(METAS, NEW), **dict.fromkeys(DATA, OLD)}
 
 
+def test_a_loss_is_reported_for_the_data_node_that_has_it(cluster: Cluster) -> None:
+    directory = "/etc/systemd/system/influxdb.service.d"
+    fault = "[Service]\nExecStartPre=/bin/rm -rf /var/lib/influxdb/wal/metrics /var/lib/influxdb/data/metrics"
+    cluster.sh("data1", f"mkdir -p {directory}; echo '{fault}' > {directory}/fault.conf; systemctl daemon-reload")
+    run = cluster.run()
+    assert run.code != 0
+    assert {name: run.nodes[name]["data"] for name in DATA} == {"data1": "differs", "data2": "same"}, run.text
+    assert "data-missing" in cluster.run().report["verdict"]
+
+
 def test_a_cluster_that_fails_keeps_no_other_one_from_its_upgrade(fleet: Start) -> None:
     """The next run goes on with it."""
     bad = {"file": f"{packages()}/{{{{ 'bad' if inventory_hostname == 'data1' else '.' }}}}/{OF_ITS_KIND}"}

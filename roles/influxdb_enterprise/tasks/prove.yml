@@ -1,6 +1,5 @@
 ---
-# A meta node has to know the same members. What the data nodes hold is counted by the last of them for all, on each of them: a data node answers out
-# of its own copies first.
+# A meta node must know the same members as before. The last data node runs the verification of every data node.
 - name: Compare the members that a meta node knows with those that there were
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('proved', __influxdb_enterprise_cluster) }}"
@@ -15,3 +14,12 @@
   when:
     - influxdb_enterprise_node.kind == 'data'
     - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
+
+# The gate and the report judge the other data nodes by their own comparisons.
+- name: Fail unless this data node is verified
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection') }}"
+  when:
+    - influxdb_enterprise_node.kind == 'data'
+    - fleet_fingerprint | length > 0
+    - fleet_fingerprint | dbfleet.upgrade.fleet('objection') | length > 0

@@ -32,3 +32,8 @@
   ansible.builtin.fail:
     msg: "The data of the cluster is not proved: {{ influxdb_legacy_first }} compares it, and {{ fleet_fingerprint.sentence | default('could not') }}"
   when: fleet_fingerprint.differences | default(['none']) | length > 0
+
+- name: Require a complete or accepted comparison
+  ansible.builtin.fail:
+    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0

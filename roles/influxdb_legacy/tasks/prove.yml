@@ -12,11 +12,6 @@
   vars:
     influxdb_legacy_copies: "{{ influxdb_legacy_backup_dir }}"
 
-- name: Require a complete or accepted comparison
-  ansible.builtin.fail:
-    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
-  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
-
 - name: Note on the node that this is proved
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_legacy_backup_dir }}/proved.json"
