@@ -24,6 +24,13 @@ attributes:
     support: full
     description: Reports the users that would be created.
 options:
+  validate_certs:
+    description: Whether the certificates of the meta nodes are verified.
+    type: bool
+    default: true
+  ca_path:
+    description: PEM file on the node with the certificate authorities to trust. By default, those that the node trusts.
+    type: path
   meta_dir:
     description: Directory of the server's F(meta.db).
     type: path

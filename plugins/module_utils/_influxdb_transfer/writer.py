@@ -26,7 +26,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Value
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import FULL, TOO_FEW, Nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import (
+    FULL,
+    REFUSAL,
+    TOO_FEW,
+    Nodes,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
@@ -35,6 +40,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 BATCH_BYTES, BATCH_VALUES = 1 << 19, 20000
+RESENDS = 3
 PARTIAL = "partial write: "
 DROPPED = re.compile(r" dropped=(\d+)(?: for database: .*)?$")
 CONFLICT = re.compile(b'field "(.*)" on measurement "(.*)" is type')
@@ -208,9 +214,9 @@ class Writer(object):
             raise _full(self._failing(nodes) if RELAYED in text else [nodes.url], text)
         if text == TOO_FEW and level == ALL:
             # A data node counts what it did not store for another one, and nothing of what it was asked for itself.
-            nodes.turn()
-            nodes.send(*request)
-            failing = self._failing(nodes)
+            again, failing = _resend(nodes, request), self._failing(nodes)
+            if REFUSAL.search(again):
+                return again
             if failing:
                 raise _full(failing, text)
             self._lenient_until = self._clock() + LENIENT
@@ -223,6 +229,17 @@ class Writer(object):
         found, before = nodes.failures(), self._failures
         self._failures = dict(before, **found)
         return sorted(url for url, count in found.items() if count > before.get(url, count))
+
+
+def _resend(nodes, request):
+    # type: (Nodes, Any) -> str
+    """Return the error of the next nodes. One that owns the shard may report a field type conflict without its reason (observed)."""
+    for _attempt in range(RESENDS):
+        nodes.turn()
+        text = connection.error_text(nodes.send(*request).text)
+        if text != TOO_FEW:
+            break
+    return text
 
 
 def split(values, error, dropped):

@@ -211,6 +211,12 @@ def test_values_of_another_type_are_named_and_all_others_written(server, status)
     assert len(server.points) == 1300 and len(server.writes) == 4
 
 
+def test_a_type_conflict_without_its_reason_is_not_taken_for_a_full_disk(server):
+    server.types, server.troubles = {b"v": b"i"}, [(500, {"error": "partial write"})] * 2
+    server.failures = lambda: len(server.writes)
+    assert "field type conflict" in write(b"a v=0.5 1\n", [address(server)])["refused"][0][0]
+
+
 def test_what_a_refusal_hides_is_written_all_the_same(server):
     """The server answers as soon as one shard refuses its part. What became of the others is not known."""
     hidden = {"error": "partial write: max-values-per-tag limit exceeded dropped=1"}
