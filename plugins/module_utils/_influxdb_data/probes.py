@@ -29,7 +29,15 @@ Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time"
 
 UNSPEAKABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
-REMEMBERED_FIELDS = 100000
+REMEMBERED_NAMES = 100000
+
+
+def _add(points, field, point, is_first):
+    # type: (Dict[Tuple[int, bool], Dict[bytes, Any]], bytes, Any, bool) -> bool
+    """Add a point, unless it is None because everything was deleted."""
+    if point:
+        points.setdefault((point[0], is_first), {})[field] = point[1]
+    return bool(point)
 
 
 class Probes(object):
@@ -39,29 +47,30 @@ class Probes(object):
         # type: (Any) -> None
         self.unqueryable = 0
         self._shard = shard
-        self._fields = set()  # type: Set[Tuple[bytes, bytes]]
         self._sources = set()  # type: Set[Any]
 
     def __iter__(self):
         # type: () -> Iterator[Probe]
         current, measurement, needs_series = b"", b"", False
         points = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
+        covered = set()  # type: Set[bytes]
         has_several = len(self._shard.files) > 1 or not self._shard.is_immutable()
         for key, parts in self._shard.columns():
             series, _separator, field = key.partition(keys.SEPARATOR)
             if series != current:
                 for probe in self._of_series(current, points):
                     yield probe
-                current, measurement, points = series, keys.COMMA.split(series, maxsplit=1)[0], {}
-                needs_series = self._needs_series(series)
-            if needs_series or ((measurement, field) not in self._fields and self._needs_field(measurement, field)):
-                point = column.first_point(parts)
-                if point:
-                    points.setdefault((point[0], True), {})[field] = point[1]
-                    self._fields.add((measurement, field))
+                needs_series = self._needs_series(series) or not current
+                name = keys.COMMA.split(series, maxsplit=1)[0]
+                current, measurement, points, covered = series, name, {}, covered if name == measurement else set()
+            if needs_series or field not in covered:
+                is_needed = needs_series or self._needs_field(measurement, field)
+                if not is_needed or _add(points, field, column.first_point(parts), True):
+                    covered.add(field)
                     needs_series = False
-            for time, value in self._of_new_sources(parts) if has_several else ():
-                points.setdefault((time, False), {})[field] = value
+            if has_several:
+                for point in self._of_new_sources(parts):
+                    _add(points, field, point, False)
         for probe in self._of_series(current, points):
             yield probe
 
@@ -86,8 +95,6 @@ class Probes(object):
 
     def _of_series(self, series, points):
         # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]
-        if len(self._fields) > REMEMBERED_FIELDS:
-            self._fields.clear()
         if not points:
             return []
         if UNSPEAKABLE.search(series.decode("utf-8", "replace")):
@@ -121,21 +128,18 @@ class ScreeningProbes(Probes):
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
-        return self._is_tsi1 or self._is_new(series) or not self._fields
+        return self._is_tsi1 or self._is_new(series)
 
     def _needs_field(self, measurement, field):
         # type: (bytes, bytes) -> bool
         entry = bytes(bytearray([len(field) & 255])) + field + b"\x10"
-        if self._is_new((measurement, field)) or entry not in self._field_index.get(measurement, b""):
-            return True
-        self._fields.add((measurement, field))
-        return False
+        return self._is_new((measurement, field)) or entry not in self._field_index.get(measurement, b"")
 
     def _is_new(self, name):
         # type: (Any) -> bool
         if name in self._served:
             return False
-        if len(self.names) + len(self._served) < REMEMBERED_FIELDS:
+        if len(self.names) + len(self._served) < REMEMBERED_NAMES:
             self.names.add(name)
         return True
 

@@ -35,7 +35,10 @@ def count(block):
     length, at = varint(block, 1)
     encoding = block[at] >> 4
     if encoding == RUN_LENGTH:
-        return varint(block, varint(block, at + 9)[1])[0]
+        at += 9
+        while block[at] > 127:  # the interval
+            at += 1
+        return varint(block, at + 1)[0]
     if encoding == PACKED:
         return 1 + sum(block[at + 9 : at + length : 8].translate(COUNT_BY_FIRST_BYTE))
     return length // 8

@@ -26,7 +26,9 @@ HEADER = b"\x16\xd1\x16\xd1\x01"
 FOOTER = struct.Struct(">Q")
 ENTRY = struct.Struct(">qqQI")
 """One block in the index: first and last timestamp, offset, size."""
-KEY_LENGTH, TYPE_AND_COUNT, CHECKSUM = struct.Struct(">H"), struct.Struct(">BH"), struct.Struct(">I")
+KEY_LENGTH, CHECKSUM = struct.Struct(">H"), struct.Struct(">I")
+AFTER_KEY = struct.Struct(">BH28xH")
+"""The type, the number of blocks, one ENTRY and the two bytes that follow it."""
 CHUNK = 1 << 20
 
 
@@ -73,17 +75,22 @@ class TsmFile(object):
     def index(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
         """Yield each key with its packed ENTRY records. Only one iteration may be in progress at a time."""
-        at, previous, read = self._index_start, b"", self._index.read
-        self._index.seek(at)
+        left, previous, read = self._index_end - self._index_start, b"", self._index.read
+        self._index.seek(self._index_start)
         with parsing(self.path):
-            while at < self._index_end:
-                key = read(KEY_LENGTH.unpack(read(2))[0])
-                kind, blocks = TYPE_AND_COUNT.unpack(read(3))
-                at += 5 + len(key) + blocks * ENTRY.size
-                if at > self._index_end or key < previous or kind > encoding.UNSIGNED or not blocks:
-                    raise ValueError("its index is malformed near byte {0}".format(at))
-                previous = key
-                yield key, read(blocks * ENTRY.size)
+            length = KEY_LENGTH.unpack(read(2))[0]
+            while left > 0:
+                # Most keys have one block, so one read gets the key, its entry and the length of the next key (or part of the footer).
+                data = read(length + AFTER_KEY.size)
+                key, (kind, blocks, following) = data[:length], AFTER_KEY.unpack_from(data, length)
+                left -= length + 5 + ENTRY.size * blocks
+                if left < 0 or key < previous or kind > encoding.UNSIGNED or not blocks:
+                    raise ValueError("its index is malformed near byte {0}".format(self._index.tell()))
+                if blocks > 1:
+                    data += read((blocks - 1) * ENTRY.size)
+                    following = KEY_LENGTH.unpack(data[-2:])[0]
+                yield key, data[length + 3 : -2]
+                previous, length = key, following
 
     def block(self, offset, size):
         # type: (int, int) -> bytearray
@@ -91,8 +98,9 @@ class TsmFile(object):
         if size <= CHECKSUM.size or offset + size > self._index_start:
             raise Damaged(self.path, "its index points outside the data")
         self._blocks.seek(offset)
-        checksum, data = self._blocks.read(CHECKSUM.size), self._blocks.read(size - CHECKSUM.size)
-        if CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF) != checksum:
+        stored = self._blocks.read(size)
+        data = stored[4:]
+        if not stored.startswith(CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF)):
             raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset))
         return bytearray(data)
 
