@@ -136,6 +136,11 @@ def _tsi_remedy(node: Facts, target: Target) -> str:
     )
 
 
+def _exists(part: str) -> Callable[[Facts, Target], bool]:
+    """A server creates its WAL directory with the first shard."""
+    return lambda node, target: part != "wal" or ((node.get("owners") or {}).get(part) or {}).get("exists", True)
+
+
 def _ownership(part: str) -> Callable[[Facts, Target], str | None]:
     def look(node: Facts, target: Target) -> str | None:
         owner, user = node["owners"][part], node["service"]["user"]
@@ -315,6 +320,7 @@ STORAGE_CHECKS = (
             ("service.user", f"owners.{part}.path", f"owners.{part}.user", f"owners.{part}.foreign"),
             _ownership(part),
             _chown(part),
+            _exists(part),
         )
         for part in ("meta", "data", "wal")
     ),

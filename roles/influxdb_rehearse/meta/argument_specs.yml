@@ -3,6 +3,8 @@
 ---
 argument_specs:
   packages:
+    description:
+      - Runs on the controller and changes no node.
     short_description: Read the settings and packages of a rehearsal on the controller
     author: dbfleet contributors
     options:
@@ -22,6 +24,8 @@ argument_specs:
         type: int
         default: 0
   report:
+    description:
+      - Writes C(rehearsal.json), and fails if a node failed or was refused.
     short_description: Show and save the results, and fail unless every node passed
     author: dbfleet contributors
     options: {}

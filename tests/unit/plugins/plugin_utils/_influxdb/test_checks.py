@@ -513,3 +513,7 @@ def test_every_check_is_explained() -> None:
     rows = [line.split("|") for line in text.splitlines() if line.startswith("| `")]
     told = {(id_.strip(" `"), row[2].strip()) for row in rows for id_ in row[1].split(",")}
     assert {(one.id, one.severity) for one in CHECKS} <= told
+
+
+def test_a_server_without_a_wal_directory_yet_is_healthy() -> None:
+    assert check(node(owners__wal={"path": "/w", "exists": False, "user": None, "foreign": 0}), "1.4.3") == []
