@@ -8,7 +8,7 @@ LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
 # What "make test" runs, in this order. "b:a": without a passed, b is not tried. "b+c": side by side.
-PHASES ?= lint+docs-lint+package+lab units+sanity engine:lab molecule:lab+smoke:lab
+PHASES ?= lint+docs-lint+package+lab units+sanity+engine:lab molecule:lab+smoke:lab
 # What "make test-all" adds.
 EXTRA_PHASES := units-extra+sanity-extra sample-extra:lab
 
