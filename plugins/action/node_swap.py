@@ -36,6 +36,7 @@ STEPS = {
     "service": "putting right what the package changed of the service",
     "reload": "reloading the service manager",
     "snapshot": "preparing the snapshot",
+    "restore": "finishing an interrupted restore",
     "undo_restore": "restoring the snapshot",
     "stop": "stopping the service",
     "copy_ahead": "copying what does not change any more",

@@ -58,4 +58,6 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
 def test_the_limit_is_that_of_the_whole() -> None:
     late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
     result, _said, _asked = follow([dict(late), dict(late)], 40.0)
-    assert result["msg"].startswith("After 40 seconds 1 of 2 shards are done") and "joins the transfer" in result["msg"]
+    assert (
+        result["msg"].startswith("After 40 seconds 1 of 2 shards are done") and "joins the running job" in result["msg"]
+    )

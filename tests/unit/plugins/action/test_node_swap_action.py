@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, driven
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.back import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 
@@ -67,7 +68,7 @@ class Node:
 
 
 def test_every_step_has_words() -> None:
-    data = {Shards.step, Metastore.step}
+    data = {Shards.step, Metastore.step, Restore.step}
     forward = {"look", "verify", *SERVING_ORDER, *STOPPED_ORDER} - {"data"} | data
     back = {"ready", "stay", *BACK_ORDER} - {"data"} | data
     assert set(STEPS) == forward | {"undo_" + name for name in back}
