@@ -44,7 +44,7 @@ options:
       - V(cache) is what apt keeps of its downloads in C(/var/cache/apt/archives), or yum, dnf and zypper below C(/var/cache).
       - V(repository) is a download from the node's own repositories, with the lists as they are, by C(apt-get), C(dnf), C(yum) or
         C(zypper).
-      - V(installed) makes the package anew from the installed files and the records of dpkg or rpm. An edited configuration file is packed
+      - V(installed) rebuilds the package from the installed files and the records of dpkg or rpm. An edited configuration file is packed
         with a blank line appended, and a deleted one as a blank line, so that both still count as changed after the installation.
         Documentation that the system keeps off the disk is left out.
     type: list

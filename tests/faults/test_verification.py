@@ -83,10 +83,10 @@ def test_query_limits_and_deletes_stop_neither_upgrade_nor_rollback(fleet):
         assert run.nodes["influx1"]["fingerprint"]["before"]["values"] == 201 - number
 
 
-@pytest.mark.parametrize("method", ["auto", "query"])
-def test_a_rollback_does_not_need_the_new_version(fleet, method):
+@pytest.mark.parametrize(("upgraded_by", "method"), [("auto", "auto"), ("query", "query"), ("query", "auto")])
+def test_a_rollback_does_not_need_the_new_version(fleet, upgraded_by, method):
     one, _file = with_corrections(fleet)
-    assert one.run(influxdb_verify_method=method).code == 0
+    assert one.run(influxdb_verify_method=upgraded_by).code == 0
     one.sh("influx1", "systemctl stop influxdb")
     back = one.run(influxdb_verify_method=method, **ROLLBACK)
     assert back.code == 0, back.text

@@ -29,7 +29,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -76,19 +76,19 @@ class Api(object):
         # type: (str, Optional[str]) -> List[Row]
         return [
             Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
-            for _statement, series in self.series(text, database)
+            for series in self.series(text, database)
             for values in series.get("values") or []
         ]
 
     def series(self, text, database):
-        # type: (str, Optional[str]) -> Iterator[Tuple[int, Dict[str, Any]]]
-        """Yield the series of the response with the index of their statement. While all query slots are taken, the query is repeated."""
+        # type: (str, Optional[str]) -> Iterator[Dict[str, Any]]
+        """Yield the series of the response. While all query slots are taken, the query is repeated."""
         deadline = time.time() + self._timeout
         while True:
             try:
                 for result in self._results(text, database):
                     for series in result.get("series") or []:
-                        yield result.get("statement_id", 0), series
+                        yield series
                 return
             except QueryFailed as failure:
                 if not BUSY.search(failure.error) or time.time() > deadline:

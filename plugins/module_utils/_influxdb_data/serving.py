@@ -158,7 +158,7 @@ class ShardQueries(object):
         # type: (List[str]) -> Dict[Any, List[Dict[str, Any]]]
         """Return the rows by (measurement, tags, time). Shards that overlap in time may each return one."""
         rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
-        for _statement, series in self._api.series(u";".join(statements), self._database) if statements else ():
+        for series in self._api.series(u";".join(statements), self._database) if statements else ():
             tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
             for values in series.get("values") or []:
                 rows[series.get("name"), tags, values[0]].append(dict(zip(series["columns"], values)))

@@ -38,11 +38,11 @@ def wrong_selections(api, database, policy):
     source, found = quote(policy) + u"./.*/", {}
     for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNSPEAKABLE.search(row["tagKey"])}:
         listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database)
-        sample = {row[1] for _statement, series in listing for row in series.get("values") or [] if not UNSPEAKABLE.search(row[1])}
+        sample = {row[1] for series in listing for row in series.get("values") or [] if not UNSPEAKABLE.search(row[1])}
         for condition, pattern in groups(sample):
             # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
             selected = api.series(u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database)
-            foreign = next((row[0] for _n, one in selected for row in one.get("values") or [] if not _meets(row[0], key, pattern)), None)
+            foreign = next((row[0] for one in selected for row in one.get("values") or [] if not _meets(row[0], key, pattern)), None)
             if foreign:
                 found[to_native(key)] = to_native(u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign))
                 break

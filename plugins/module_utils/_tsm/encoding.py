@@ -44,17 +44,16 @@ def count(block):
     return length // 8
 
 
-def decode(block, limit=MAX_POINTS):
-    # type: (bytearray, int) -> Tuple[List[int], List[Any]]
-    """Return the first timestamps and values, all by default. Strings are bytes."""
+def decode(block):
+    # type: (bytearray) -> Tuple[List[int], List[Any]]
+    """Return the timestamps and values. Strings are bytes."""
     total = count(block)
     if not 0 < total <= MAX_POINTS:
         raise ValueError("a block claims to hold {0} points".format(total))
-    wanted = min(total, limit)
     length, at = varint(block, 1)
-    times = _timestamps(block[at : at + length], wanted)
-    values = DECODERS[block[0]](block[at + length :], wanted)
-    if not len(times) == len(values) == wanted:
+    times = _timestamps(block[at : at + length], total)
+    values = DECODERS[block[0]](block[at + length :], total)
+    if not len(times) == len(values) == total:
         raise ValueError("a block has {0} timestamps and {1} values".format(len(times), len(values)))
     return times, values
 
