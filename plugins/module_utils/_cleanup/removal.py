@@ -76,8 +76,8 @@ def _clean(state_dir, params, check_mode):
     reasons = blockers.find(state_dir, params["accept"])
     if reasons:
         remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
-        facts = dict(result, changed=False, reason="blocked", blockers=reasons)
-        raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **facts)
+        result.update(changed=False, reason="blocked", blockers=reasons)
+        raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **result)
     if removable and not check_mode:
         _record(state_dir, changes, directories, intact)
         _remove(removable, backups)

@@ -159,7 +159,8 @@ def _changes(before, after):
 def outcomes(before, after):
     # type: (Digests, Digests) -> Iterator[Outcome]
     """Compare each cell of a baseline with a reading that was made for it."""
-    added, removed = collections.Counter(), set()  # type: Any, Set[int]
+    added = collections.Counter()  # type: Any
+    removed = set()  # type: Set[int]
     for kind in before.sketches:
         for number, hashed, sign in _changes(before.sketches[kind], after.sketches[kind]):
             if sign > 0:

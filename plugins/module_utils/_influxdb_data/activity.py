@@ -60,7 +60,8 @@ class Changes(object):
         for points, deleted in wal.operations(log):
             self.written.update(points)
             ranges += [deleted] if deleted else []
-        self._starts, self._reaches = [], []  # type: List[int], List[int]
+        self._starts = []  # type: List[int]
+        self._reaches = []  # type: List[int]
         for first, last in sorted(ranges):
             self._starts.append(first)
             self._reaches.append(max([last] + self._reaches[-1:]))

@@ -41,7 +41,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.r
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import duration
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -69,7 +69,7 @@ def test_what_the_old_version_finds(tmpdir, old, new, size, configured, before, 
 def test_an_interruption_never_hides_data_or_loses_the_type(tmpdir, monkeypatch, moves):
     db = database(tmpdir, [TSI1, TSI1], 4096)
     allowed = [reindex.move_aside] * moves
-    monkeypatch.setattr(reindex, "move_aside", lambda *args: allowed.pop()(*args))
+    monkeypatch.setattr(reindex, "move_aside", lambda *args: allowed.pop()(*args))  # pylint: disable=unnecessary-lambda
     with pytest.raises(IndexError):
         run(tmpdir, (1, 8), (1, 12))
     assert all("index/0" in shard for shard in contents(db) if "fields.idx" in shard)
