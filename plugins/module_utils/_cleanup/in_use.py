@@ -27,8 +27,7 @@ def used_paths(directories, proc="/proc"):
     used = {}  # type: Dict[str, str]
     for pid in filter(str.isdigit, listed(proc)):
         used.update(dict.fromkeys(_of_process(os.path.join(proc, pid)), "is in use by process " + pid))
-    for line in procfs.read_text(os.path.join(proc, "mounts")).splitlines():
-        used[re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), line.split()[1])] = "is a mount point"
+    used.update(dict.fromkeys(procfs.mounts(os.path.join(proc, "mounts")), "is a mount point"))
     for directory in map(os.path.realpath, directories):
         targets = [os.path.realpath(path) for path in walk(directory) if os.path.islink(path)]
         used.update(dict.fromkeys([directory] + targets, "is live data of the service"))

@@ -131,6 +131,13 @@ def find(program, proc="/proc"):
     return sorted(own, key=lambda one: (one["started"], one["pid"]))
 
 
+def mounts(path="/proc/self/mounts"):
+    # type: (str) -> Dict[str, str]
+    """Return the file system type of each mount point."""
+    rows = [line.split() for line in read_text(path).splitlines()]
+    return {re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), row[1]): row[2] for row in rows}
+
+
 def units(pid, proc="/proc"):
     # type: (int, str) -> List[str]
     """Return the parts of a process's control groups; the name of its systemd unit is one of them."""

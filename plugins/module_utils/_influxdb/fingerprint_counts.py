@@ -124,7 +124,7 @@ class Contents(object):
         """The series that the server counts more than once: measurement, how the condition goes on that only this series meets, how often.
 
         Where several shards want a new series at once, as they do at a start, 0.12 and 0.13 may put it into their index for each of them
-        (observed, and mended in 1.0). Two first rows of one time give it away, as no series has two values of one time.
+        (observed, and fixed in 1.0). Two first rows of one time give it away, as no series has two values of one time.
         """
         place = (database, policy)
         if place not in self._repeated:

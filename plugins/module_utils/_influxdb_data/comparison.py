@@ -109,8 +109,7 @@ class Comparison(object):
     def _check_snapshot(self, before):
         # type: (Shard) -> None
         for name, expected in self._expected.items():
-            if not os.path.exists(self._in_snapshot(name)) or os.path.getsize(self._in_snapshot(name)) != expected["size"]:
-                raise Damaged(self._in_snapshot(name), "it is missing from the snapshot, or its size has changed")
+            integrity.check_size(self._in_snapshot(name), expected)
         for source in before.files:
             if not self._is_unchanged(source):
                 raise Damaged(source.path, "its content was modified after the snapshot")

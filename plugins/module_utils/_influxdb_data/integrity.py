@@ -52,6 +52,13 @@ def examine_path(path, whole):
         return examine(source, whole)
 
 
+def check_size(path, expected):
+    # type: (str, Dict[str, Any]) -> None
+    """Check a file of a snapshot against its manifest entry. Raises Damaged."""
+    if not os.path.isfile(path) or os.path.getsize(path) != expected["size"]:
+        raise Damaged(path, "it is missing from the snapshot, or its size has changed")
+
+
 def check_index(shard_dir):
     # type: (str) -> None
     """Check that each tsi1 partition has the index files that its manifest lists. Raises Damaged."""

@@ -9,10 +9,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import IMMUTABLE, RESERVE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -30,8 +29,7 @@ class Mounts(object):
 
     def __init__(self):
         # type: () -> None
-        rows = [line.split() for line in read_text("/proc/self/mounts").splitlines()]
-        self._types = {re.sub(r"\\(\d{3})", lambda code: chr(int(code.group(1), 8)), row[1]): row[2] for row in rows}
+        self._types = procfs.mounts()
 
     def _of(self, path):
         # type: (str) -> Tuple[str, int]

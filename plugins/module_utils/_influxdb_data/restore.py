@@ -131,8 +131,7 @@ class Restore(DataChange):
 
 def _check_file(path, expected, whole):
     # type: (str, Dict[str, Any], bool) -> None
-    if not os.path.isfile(path) or os.path.getsize(path) != expected["size"]:
-        raise Damaged(path, "it is missing from the snapshot, or its size has changed")
+    integrity.check_size(path, expected)
     if path.endswith(tsm_file.SUFFIX):
         digest = integrity.examine_path(path, whole)["digest"]
         if digest != expected.get("digest", digest):
