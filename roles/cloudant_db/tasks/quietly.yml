@@ -10,6 +10,7 @@
         value: none
         vtype: select
       register: __cloudant_db_answered
+      when: fleet_node.package_manager != 'rpm'
 
     - name: Change the release
       ansible.builtin.include_tasks: "{{ cloudant_db_change }}.yml"
