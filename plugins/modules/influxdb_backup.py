@@ -160,7 +160,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup import KINDS, backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import KINDS, backup
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},

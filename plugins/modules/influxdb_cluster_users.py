@@ -66,7 +66,7 @@ created:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import copy_users
 

@@ -104,9 +104,12 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_process import refuse_running
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shard_conversion import Conversion, rehearse
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import (
+    Conversion,
+    rehearse,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -237,7 +237,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import LEVELS, fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import (
+    LEVELS,
+    fingerprint,
+)
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

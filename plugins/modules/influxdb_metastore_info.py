@@ -172,8 +172,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import counts, load
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.stored_metadata import as_shown
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import counts, load
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.stored_metadata import as_shown
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -119,7 +119,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_restore import restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import restore
 
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},

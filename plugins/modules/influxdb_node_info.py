@@ -94,7 +94,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS, survey
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS, survey
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

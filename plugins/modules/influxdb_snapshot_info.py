@@ -91,7 +91,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, placement, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 

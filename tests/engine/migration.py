@@ -15,8 +15,10 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata_copy, metastore, stored_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata_copy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import stored_metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import compare, transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import Call
 from dbfleet_lab.loopback_cluster import VARIABLE

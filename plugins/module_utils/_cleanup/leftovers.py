@@ -16,7 +16,8 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shard_conversion import KEPT, Conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import KEPT, Conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.placement import SNAPSHOTS_SUFFIX
 
 try:
     from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -24,7 +25,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEWER_DATA = "newer-data"
-SNAPSHOTS = ".dbfleet-snapshots"
 
 _CHANGE = re.compile(r"(?:(?:influxdb|couchdb|cloudant|haproxy)\w*-\d[^-~]*|revive)-\d[^-~]*(?:~.+)?$")
 _MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+$")
@@ -75,8 +75,8 @@ def service_directories(backup):
     for snapshot in children(os.path.join(backup, "snapshots")):
         found += read_json(os.path.join(snapshot, "manifest.json")).get("dirs", {}).values()
         parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
-        if parent.endswith(SNAPSHOTS):
-            found.append(parent[: -len(SNAPSHOTS)])
+        if parent.endswith(SNAPSHOTS_SUFFIX):
+            found.append(parent[: -len(SNAPSHOTS_SUFFIX)])
     return {local(path) for path in found}
 
 
@@ -107,7 +107,7 @@ def _beside(directory):
     # type: (str) -> Iterator[Item]
     for path in children(os.path.dirname(directory)):
         suffix = path[len(directory) :] if path.startswith(directory) and _is_directory(path) else ""
-        if suffix == SNAPSHOTS:
+        if suffix == SNAPSHOTS_SUFFIX:
             yield Item("snapshot", path)
         elif suffix == KEPT:
             conversion = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)

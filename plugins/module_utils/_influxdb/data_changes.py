@@ -15,15 +15,15 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, move_aside, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import load, shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_backup import RAFT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_proof import shards_on_disk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_restore import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import shards_on_disk
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import load, shards_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import (
     META_DB,
     refuse_stale,
     restore,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shard_conversion import Conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
 
 try:

@@ -15,7 +15,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_proof import nanoseconds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

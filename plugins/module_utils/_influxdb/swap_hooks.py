@@ -11,9 +11,9 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.compaction_guard import CompactionGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reindex import Reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import COMPACTS_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks

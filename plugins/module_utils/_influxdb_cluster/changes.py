@@ -16,7 +16,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup import execute
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes, meta
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import PROGRAM, command_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster

@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup import execute
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

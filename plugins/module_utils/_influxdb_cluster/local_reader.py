@@ -9,12 +9,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     FIRST_TIME,
     LAST_TIME,
     Selection,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -19,13 +19,13 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     QUERY_LENGTH,
     SHORTEST,
     batches,
     within_limits,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import (
     Routing,

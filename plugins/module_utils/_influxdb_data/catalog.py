@@ -12,12 +12,12 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     INTERNAL,
     read_metadata,
     read_shards,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
 
 try:
     from typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

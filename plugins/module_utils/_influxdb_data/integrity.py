@@ -18,7 +18,7 @@ import stat
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import open_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import open_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged, parsing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
     api,
     catalog,
@@ -71,11 +71,6 @@ def persistent(look, pause=PAUSE):
             again = set(look())
             found = [problem for problem in found if problem in again]
     return found
-
-
-def plural(number, noun):
-    # type: (int, str) -> str
-    return "{0} {1}{2}".format(number, noun, "" if number == 1 else "s")
 
 
 def _pack(state):

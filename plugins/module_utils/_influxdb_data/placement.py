@@ -20,7 +20,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-BESIDE = ".dbfleet-snapshots"
+SNAPSHOTS_SUFFIX = ".dbfleet-snapshots"
 WITHOUT_LINKS = ("vfat", "exfat", "vboxsf")
 
 
@@ -53,7 +53,7 @@ def external_parent(data_dir, backup_dir):
 
     It cannot be inside the data directory: the server takes every directory there for a database.
     """
-    mounts, beside = Mounts(), os.path.realpath(data_dir) + BESIDE
+    mounts, beside = Mounts(), os.path.realpath(data_dir) + SNAPSHOTS_SUFFIX
     return beside if mounts.can_link(data_dir, beside) and not mounts.can_link(data_dir, backup_dir) else None
 
 

@@ -112,7 +112,7 @@ def remove(path):
     """Delete a snapshot, including a data directory that is stored elsewhere."""
     remove_entry(os.path.join(path, "manifest.json"))
     data = os.path.realpath(os.path.join(path, "data"))
-    if os.path.dirname(data).endswith(placement.BESIDE) and os.path.isdir(data):
+    if os.path.dirname(data).endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(data):
         remove_entry(data)
         if not listed(os.path.dirname(data)):
             os.rmdir(os.path.dirname(data))

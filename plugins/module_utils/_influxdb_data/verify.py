@@ -25,6 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data imp
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.activity import Period
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.comparison import Comparison, count_values
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
@@ -110,7 +111,7 @@ class Verification(job.Job):
         if not worse:
             return []
         first = serving.describe(worse[min(worse)][0])
-        return ["stored data of {0} is not served, first in {1}".format(job.plural(len(worse), "measurement"), first)]
+        return ["stored data of {0} is not served, first in {1}".format(plural(len(worse), "measurement"), first)]
 
     def policy(self, path):
         # type: (str) -> None
@@ -184,10 +185,10 @@ class Verification(job.Job):
             record["before"]["values"] = total["values"]
             record["after"]["values"] = total["values"] - total["deleted"] - total["missing"]
         if self.whole and self.snapshots:
-            unchanged = job.plural(len(shards) - total["by_value"], "shard")
+            unchanged = plural(len(shards) - total["by_value"], "shard")
             record["notes"].append("{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"]))
         if total["deleted"] or total["overwritten"]:
-            deleted = job.plural(total["deleted"], "value")
+            deleted = plural(total["deleted"], "value")
             record["notes"].append("After the start, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))
 
     def _add_caveats(self, record):
@@ -207,10 +208,10 @@ class Verification(job.Job):
 def _sentence(record):
     # type: (Dict[str, Any]) -> str
     if record["differences"]:
-        return job.plural(len(record["differences"]), "difference")
+        return plural(len(record["differences"]), "difference")
     if record["level"] == "metadata":
         return "metadata verified; series and values were not compared"
-    extent, shards = "" if record["skipped"] else "all ", job.plural(record["before"]["shards"], "shard")
+    extent, shards = "" if record["skipped"] else "all ", plural(record["before"]["shards"], "shard")
     if record["level"] == "series":
         return "{0}series and fields in {1} verified; values were not compared".format(extent, shards)
-    return "{0}{1} in {2} verified".format(extent, job.plural(record["before"]["values"], "value"), shards)
+    return "{0}{1} in {2} verified".format(extent, plural(record["before"]["values"], "value"), shards)

@@ -9,8 +9,8 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.job import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import unsent
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

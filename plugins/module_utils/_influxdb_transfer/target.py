@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_metadata, read_shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_proof import nanoseconds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place, extent, intervals
 

@@ -63,7 +63,7 @@ class Workspace(object):
     def remove_data(self):
         # type: () -> None
         parent = os.path.dirname(os.path.realpath(self.storage))
-        if parent.endswith(placement.BESIDE) and os.path.isdir(parent):
+        if parent.endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(parent):
             remove_entry(os.path.join(parent, NAME))
             if not listed(parent):
                 os.rmdir(parent)

@@ -6,11 +6,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reindex import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import (
     INMEM2TSI_SINCE,
     tsi_format_changes,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import COMPACTS_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, fact, finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 

@@ -13,7 +13,7 @@ import struct
 import tarfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import content_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import content_of
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import client_of, recorded
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 

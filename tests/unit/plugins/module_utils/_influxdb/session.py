@@ -10,8 +10,11 @@ __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import LEVELS, fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_info, read_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import (
+    LEVELS,
+    fingerprint,
+)
 
 ADMIN, READER = ("admin", "of the administrator"), ("reader", "of a reader")
 STRANGER = ("stranger", "of nobody")

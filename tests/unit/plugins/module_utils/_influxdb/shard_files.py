@@ -14,7 +14,7 @@ import tarfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import shard_conversion as conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import shard_conversion as conversion
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 RECORDED = os.path.join(files.FIXTURES, "influxdb", "datadir-0.10.3.tar.gz")

@@ -13,7 +13,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore, shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import shards
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.damage import (
     archived,
     damaged,

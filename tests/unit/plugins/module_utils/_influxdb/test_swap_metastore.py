@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import metastore_in
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import metastore_in
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 

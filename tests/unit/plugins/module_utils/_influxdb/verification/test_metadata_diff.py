@@ -11,7 +11,7 @@ import copy
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_diff import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.metadata_diff import (
     metadata_additions,
     metadata_differences,
 )

@@ -14,14 +14,14 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     BUCKET,
     Selection,
     expired,
     first_rows,
     only,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

@@ -14,13 +14,13 @@ import re
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import fingerprint
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import batches, tags_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
     BILLION,
     format_time,
     parse_time,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import batches, tags_of
 from ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_fingerprint import OPTIONS
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import Response, client_of
 

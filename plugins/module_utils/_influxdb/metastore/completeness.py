@@ -21,8 +21,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import SERIES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import shards_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -14,21 +14,21 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.comparison import unread
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.digests import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE, version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import unread
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import (
     ACTIVE,
     RECENT_SECONDS,
     REWRITTEN,
     SETTLED,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     Selection,
     bucket_key,
     describe,
     within_limits,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY, parse_time
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -16,7 +16,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import shard_conversion as conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import shard_conversion as conversion
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import shard_files as shards
 
 SHARDS, ONE = shards.SHARDS, shards.ONE

@@ -17,8 +17,8 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore_restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     fields,
     metastore_in,

@@ -28,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     BYTES,
     fields,
     load,

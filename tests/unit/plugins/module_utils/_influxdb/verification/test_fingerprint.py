@@ -12,9 +12,15 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import fingerprint as fp
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import fingerprint_counts, fingerprint_series
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.comparison import Comparison, alternating
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification import fingerprint as fp
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification import (
+    fingerprint_counts,
+    fingerprint_series,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import (
+    Comparison,
+    alternating,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import (
     Response,
     Transport,

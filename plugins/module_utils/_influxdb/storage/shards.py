@@ -31,7 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     unreadable,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import SERIES, is_compacted
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES, is_compacted
 
 try:
     from typing import Any, BinaryIO, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -12,7 +12,7 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metastore as reader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as reader
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 HOUR = 3600 * 10**9

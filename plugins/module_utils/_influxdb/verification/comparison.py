@@ -11,7 +11,8 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.digests import SETTLED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import SETTLED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
@@ -20,11 +21,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MOST_LISTED = 100
 """Entries of skipped and of notes; the rest is summarized."""
-
-
-def plural(number, noun):
-    # type: (int, str) -> str
-    return u"{0} {1}{2}".format(number, noun, u"" if number == 1 else u"s")
 
 
 def check_options(params):

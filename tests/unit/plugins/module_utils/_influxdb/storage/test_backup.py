@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import backup as influxdb_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import backup as influxdb_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
 METASTORE = os.path.join(FIXTURES, "metastore")

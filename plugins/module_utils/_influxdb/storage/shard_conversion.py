@@ -34,8 +34,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     plain,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.series_file import SERIES
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.shards import file_format
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import file_format
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -21,14 +21,22 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup import MARKER, execute, expected_shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import content_of, counts, parse
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_proof import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import (
     differences,
     named_on_disk,
     shards_on_disk,
     unknown_on_disk,
     unknown_to_backup,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
+    content_of,
+    counts,
+    parse,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
+    MARKER,
+    execute,
+    expected_shards,
 )
 
 try:

@@ -20,7 +20,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import shards as influxdb_shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import shards as influxdb_shards
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
 ME = pwd.getpwuid(os.getuid()).pw_name

@@ -12,13 +12,13 @@ import collections
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import LimitError, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     LAST_TIME,
     Selection,
     expired,
     first_rows,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -11,9 +11,10 @@ __metaclass__ = type
 import collections
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import LimitError, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.comparison import alternating, plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import alternating
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     BUCKET,
     FIRST_TIME,
     LAST_TIME,
@@ -27,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selectio
     only,
     within_limits,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

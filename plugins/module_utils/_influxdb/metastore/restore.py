@@ -25,7 +25,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, sole_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     counts,
     load,
@@ -33,8 +34,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastor
     parse,
     same_passwords,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_backup import RAFT, sole_backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore_process import refuse_running
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
