@@ -175,8 +175,8 @@ reason:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ARGUMENTS, record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.plain import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 
 try:
@@ -187,7 +187,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def info(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {"changed": False, "copies": record(connect(params), params)}
+    return {"changed": False, "copies": record(connect_locally(params), params)}
 
 
 def main():

@@ -112,7 +112,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.plain import PlainMetaNode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
 
 ARGUMENTS = arguments(
     dest={"type": "path", "required": True},
@@ -123,7 +123,7 @@ ARGUMENTS = arguments(
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    meta = PlainMetaNode(module.params)
+    meta = local_meta_node(module.params)
     run(module, lambda: backup(module.params, meta, run_command, time.time, module.check_mode))
 
 

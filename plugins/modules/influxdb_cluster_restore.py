@@ -87,7 +87,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.plain import PlainMetaNode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.restore import restore
 
 ARGUMENTS = arguments(backup={"type": "path", "required": True})
@@ -96,7 +96,7 @@ ARGUMENTS = arguments(backup={"type": "path", "required": True})
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    meta = PlainMetaNode(module.params)
+    meta = local_meta_node(module.params)
     run(module, lambda: restore(module.params, meta, run_command, time.time, time.sleep, module.check_mode))
 
 

@@ -18,11 +18,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
-
-try:
-    import requests
-except ImportError:  # told by http_session, before anything is sent
-    pass
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession
 
 try:
     from urllib.parse import quote
@@ -47,6 +43,7 @@ NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
 Answer = collections.namedtuple("Answer", ["code", "text"])
 """code: HTTP status; text: the body, or what it can be read from."""
 
+SERVER = "a node of CouchDB or Cloudant Local"
 RETRY_PAUSE = 0.5
 PASSING = (409, 500, 502, 503, 504)
 """What a question may be answered with for a moment, as when a shard is opened (409), or a peer comes or goes."""
@@ -83,6 +80,15 @@ def connect(params):
     return Client(Transport(params), connection.base_url(params), node_local, params["retries"])
 
 
+def connect_locally(params):
+    # type: (Dict[str, Any]) -> Client
+    """Return a client for a module that runs on the node: standard library only, basic authentication only."""
+    node_local = ""
+    if "node_local_port" in params:
+        node_local = connection.base_url(dict(params, ssl=False, host=params["node_local_host"], port=params["node_local_port"]))
+    return Client(Transport(dict(params, auth="basic", retries=0), stdlib=True), connection.base_url(params), node_local)
+
+
 def release(welcome):
     # type: (Dict[str, Any]) -> Dict[str, Optional[str]]
     """Product and release from the answer to GET /. Only Cloudant's own release is that of its vendor: 1.1.0 says version 2.0.0."""
@@ -107,8 +113,9 @@ def api_version(welcome):
 class Transport(object):
     """Sends requests, with credentials or without. pause is time.sleep or what a test puts in its place."""
 
-    def __init__(self, params, pause=time.sleep):
-        # type: (Dict[str, Any], Callable[[float], Any]) -> None
+    def __init__(self, params, pause=time.sleep, stdlib=False):
+        # type: (Dict[str, Any], Callable[[float], Any], bool) -> None
+        self._stdlib = stdlib
         self._params = params
         self._pause = pause
         self._url = connection.base_url(params)
@@ -128,7 +135,7 @@ class Transport(object):
     def ask(self, method, url, body=None, anonymous=False, headers=None, stream=False):
         # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Answer
         """The answer, whatever its status. body is sent as JSON. stream: if it is 200, the body is left to be read piece by piece."""
-        with http_session.explained(self._url, "a node of CouchDB or Cloudant Local"):
+        with http_session.explained(self._url, SERVER):
             if anonymous or not self._needs_login():
                 return self._send(self._anonymous if anonymous else self._session, method, url, body, headers, stream)
             if not self._logged_in:
@@ -159,8 +166,8 @@ class Transport(object):
             attempts -= 1
             try:
                 return self._send_once(session, method, url, body, headers, stream)
-            except requests.exceptions.ConnectionError as error:
-                if not attempts or isinstance(error, (requests.exceptions.SSLError, requests.exceptions.Timeout)):
+            except http_session.NETWORK_ERRORS as error:
+                if not attempts or not http_session.is_retryable(error):
                     raise
                 self._pause(RETRY_PAUSE)
 
@@ -182,7 +189,7 @@ class Transport(object):
 
     def _new_session(self):
         # type: () -> Any
-        session = http_session.new_session()
+        session = StdlibSession(self._params, SERVER) if self._stdlib else http_session.new_session()  # type: Any
         session.verify = http_session.verification(self._params)
         session.headers.update({"Accept": "application/json", "Content-Type": "application/json"})
         return session

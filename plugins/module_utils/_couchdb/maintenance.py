@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import VALUES, CastFlag, HttpFlag
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import SECTIONS, own_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.witness import (
@@ -319,7 +319,7 @@ def _by_cast(params, place, run):
         raise FleetError(
             "cast does not tell the node's Erlang name", "the name, for the observers", "set node", reason="name"
         )
-    return CastFlag(params["cast_path"], run), params["node"], plain.connect(place)
+    return CastFlag(params["cast_path"], run), params["node"], connect_locally(place)
 
 
 def _peers(params, name, connect):

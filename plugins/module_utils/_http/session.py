@@ -18,9 +18,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 
 IMPORT_ERROR = None
+TLS_ERRORS = NETWORK_ERRORS = ()  # type: Any
 try:
     import requests
     import urllib3
+
+    TLS_ERRORS = requests.exceptions.SSLError
+    # urllib3's own exception is raised while a body is streamed.
+    NETWORK_ERRORS = (requests.exceptions.RequestException, urllib3.exceptions.HTTPError)
 except ImportError:
     IMPORT_ERROR = traceback.format_exc()
 
@@ -59,8 +64,13 @@ def explained(url, server):
     """Translates what requests raises. Its texts hold neither user nor password, as those are not in the URL."""
     try:
         yield
-    except requests.exceptions.SSLError as error:
+    except TLS_ERRORS as error:
         raise connection.untrusted(url, str(error))
-    # The second is raised where a body is read piece by piece.
-    except (requests.exceptions.RequestException, urllib3.exceptions.HTTPError) as error:
+    except NETWORK_ERRORS as error:
         raise connection.unreachable(url, connection.last_words(error), server)
+
+
+def is_retryable(error):
+    # type: (Exception) -> bool
+    """Return whether the connection was refused or reset. Timeouts and TLS failures are not worth a retry."""
+    return isinstance(error, requests.exceptions.ConnectionError) and not isinstance(error, (TLS_ERRORS, requests.exceptions.Timeout))

@@ -19,6 +19,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 
 try:
@@ -31,6 +32,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 SERVER = "a meta node of InfluxDB Enterprise or InfluxDB Cluster"
 TOKEN_LIFE = 60
 """Seconds for which a token is valid, as those that influxd-ctl makes."""
+LOCAL_TIMEOUT = 60
+"""Seconds. A meta node queries every data node before it lists the shards."""
 NO_TIME = "0001-01-01T00:00:00Z"
 """What Go writes for a time that is not set."""
 
@@ -134,6 +137,13 @@ class MetaNode(object):
         # type: (str) -> Any
         remedy = "check that host and port are those of a meta node; a data node has none of this"
         return connection.understood(self.url, "GET " + path, "JSON of a meta node", remedy)
+
+
+def local_meta_node(params):
+    # type: (Dict[str, Any]) -> MetaNode
+    """Return a read-only client without credentials that needs only the standard library."""
+    params = dict(params, ca_path=None, username=None, shared_secret=None, timeout=LOCAL_TIMEOUT)
+    return MetaNode(params, StdlibSession(params, SERVER))
 
 
 def token(user, secret, expires):

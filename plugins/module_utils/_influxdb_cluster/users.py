@@ -22,7 +22,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import SERVER, MetaNode
@@ -47,7 +47,7 @@ class UserApi(MetaNode):
 
     def _exchange(self, method, path, form):
         # type: (str, str, Any) -> Tuple[int, str]
-        with contextlib.closing(Kept(self._params, SERVER)) as http:
+        with contextlib.closing(HttpClient(self._params, SERVER)) as http:
             reply = http.send(method, path, form, self._token())
         return reply.code, reply.text
 

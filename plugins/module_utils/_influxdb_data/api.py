@@ -10,7 +10,6 @@ __metaclass__ = type
 
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
 
-import base64
 import re
 import socket
 import time
@@ -26,6 +25,7 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import basic_auth
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, describe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
@@ -66,9 +66,7 @@ class Api(object):
         self._probe = Probe(self._url + "/ping", certificate=params["certificate"])
         self._timeout = params["timeout"]
         self._headers = {"Content-Type": "application/x-www-form-urlencoded", "Connection": "close"}
-        if params["username"]:
-            login = to_bytes(params["username"]) + b":" + to_bytes(params["password"] or "")
-            self._headers["Authorization"] = "Basic " + to_native(base64.b64encode(login))
+        self._headers.update(basic_auth(params["username"], params["password"]))
         answer = self._probe.ask(self._timeout)
         if not self._probe.passes(answer):
             raise self._unreachable(describe(answer))

@@ -15,9 +15,10 @@ try:
 except ImportError:  # Python 2.7
     from urllib import urlencode  # type: ignore[attr-defined, no-redef]
 
-from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
+from ansible.module_utils.common.text.converters import to_bytes, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession, basic_auth
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import plain_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Answer, Client
 
@@ -30,16 +31,16 @@ except ImportError:  # Python 2.7 on the node has no typing
 def connect(params):
     # type: (Dict[str, Any]) -> Client
     """A client from the module's parameters; nothing is sent yet."""
-    return Client(PlainTransport(params))
+    return Client(Transport(params))
 
 
-class PlainTransport(object):
+class Transport(object):
     """Sends requests, past the proxies and credentials of the environment. Raises for no status of HTTP."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         self.url = connection.base_url(params)
-        self._params = params
+        self._session = StdlibSession(params, "an InfluxDB server")
         self._user = (to_text(params["username"] or u""), to_text(params["password"] or u""))
 
     def send(self, method, path, query=(), body=None, anonymous=False):
@@ -49,13 +50,11 @@ class PlainTransport(object):
         in_query = with_user and u":" in u"".join(self._user)
         if in_query:
             query = tuple(query) + tuple(zip(("u", "p"), self._user))
-        reply = plain.send(
-            self._params,
+        response = self._session.request(
             method,
             self.url + path + ("?" + urlencode([(name, to_bytes(value)) for name, value in query]) if query else ""),
-            tuple(to_native(part) for part in self._user) if with_user and not in_query else None,
-            "an InfluxDB server",
-            connection.last_words,
             data=None if body is None else json.dumps(body).encode("ascii"),
+            headers=basic_auth(*self._user) if with_user and not in_query else None,
         )
-        return Answer(reply.code, reply.text, plain_version(reply.headers.get("X-Influxdb-Version")))
+        text = to_text(response.content, errors="surrogate_or_replace")
+        return Answer(response.status_code, text, plain_version(response.headers.get("X-Influxdb-Version")))

@@ -19,7 +19,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
 
 try:
@@ -52,7 +52,7 @@ class Nodes(object):
 
     def __init__(self, servers, patience, clock, sleep, first=0):
         # type: (List[Dict[str, Any]], float, Callable[[], float], Callable[[float], Any], int) -> None
-        self._kept = [Kept(server, SERVER) for server in servers]
+        self._kept = [HttpClient(server, SERVER) for server in servers]
         self._at = first % len(servers)
         self._patience = patience
         self._clock = clock

@@ -20,7 +20,7 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY, QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
@@ -50,7 +50,7 @@ class Reader(object):
 
     def __init__(self, server):
         # type: (Dict[str, Any]) -> None
-        self._http = Kept(server, SERVER)
+        self._http = HttpClient(server, SERVER)
         self._patience = server["patience"]
         self._measurements = {}  # type: Dict[str, Set[bytes]]
         self.name = self._http.url.partition("://")[2]

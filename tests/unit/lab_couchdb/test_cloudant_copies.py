@@ -15,7 +15,8 @@ import pytest
 from couchdb_sim.cluster import ADMIN, CLOUDANT, PASSWORD, Cluster, Member, wait_for
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import compared
@@ -66,7 +67,7 @@ def recorded(member: Member, **changes: Any) -> dict[str, Any]:
         **changes,
     }
     try:
-        result = {"changed": False, "copies": copies.record(plain.connect(params), params)}
+        result = {"changed": False, "copies": copies.record(connect_locally(params), params)}
     except FleetError as error:
         result = {"failed": True, "msg": str(error), **error.facts}
     found: dict[str, Any] = json.loads(json.dumps(result))
@@ -232,7 +233,7 @@ def test_a_name_that_the_node_does_not_tell(cluster: Cluster) -> None:
     elsewhere = {"host": "localhost.invalid", "name": None}
     params = {**CONNECTION, **elsewhere, "port": first.port, "node_local_host": first.address, "sole": False}
     params["node_local_port"] = first.backdoor_port
-    client = plain.connect({**params, "host": first.address})
+    client = connect_locally({**params, "host": first.address})
     with pytest.raises(FleetError) as caught:
         copies.record(client, params)
     assert caught.value.facts["reason"] == "name" and "set name" in str(caught.value)

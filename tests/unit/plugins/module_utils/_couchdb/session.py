@@ -14,8 +14,8 @@ import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import compare as comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies, plain, security
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies, security
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect, connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.maintenance import prepare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
@@ -74,7 +74,7 @@ def _sync(params, nodes, node):
 
 def _copies(params):
     options = dict(_defaults(copies.ARGUMENTS), **dict(params, node_local_host=params["host"]))
-    return copies.record(plain.connect(options), options)
+    return copies.record(connect_locally(options), options)
 
 
 def _maintain(params, observers, state):

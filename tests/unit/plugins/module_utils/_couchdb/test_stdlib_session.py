@@ -14,7 +14,7 @@ import threading
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import plain as couchdb_plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import RECORDED
@@ -72,7 +72,7 @@ def server():
 
 
 def client_of(server, **changes):
-    return couchdb_plain.connect(dict(PARAMS, port=server.server_port, **changes))
+    return connect_locally(dict(PARAMS, port=server.server_port, **changes))
 
 
 @pytest.mark.parametrize("title", ["up", "up a2", "up nolb"])

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Requests over a kept connection, to real sockets of this machine."""
+"""Requests over a client connection, to real sockets of this machine."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,7 +16,7 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.kept import Kept
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 
 FIXTURES = os.path.join(os.path.dirname(__file__), "..", "..", "..", "..", "fixtures", "ready")
 SERVER, OWN, ANOTHER = [os.path.join(FIXTURES, name) for name in ("server.pem", "certificate.pem", "another.pem")]
@@ -70,14 +70,14 @@ def answer_all(listener, answers, tls, seen):
 
 def test_requests_share_a_connection_until_the_server_ends_it(serve):
     port, seen = serve(2)
-    kept = Kept(dict(PARAMS, host="127.0.0.1", port=port, username=u"\xe9", password="x"), "a server")
+    client = HttpClient(dict(PARAMS, host="127.0.0.1", port=port, username=u"\xe9", password="x"), "a server")
     for _request in range(2):
-        reply = kept.send("POST", "/write", b"\xff")
+        reply = client.send("POST", "/write", b"\xff")
         assert (reply.code, reply.text) == (503, "not")
     with pytest.raises(FleetError) as caught:
-        kept.send("POST", "/write", b"\xff")
+        client.send("POST", "/write", b"\xff")
     assert caught.value.facts["reason"] == "unreachable"
-    assert kept.send("POST", "/write", b"\xff").code == 503
+    assert client.send("POST", "/write", b"\xff").code == 503
     assert [len(requests) for requests in seen] == [2, 1] and b"Authorization: Basic w6k6eA==\r\n" in seen[0][0]
 
 
@@ -86,16 +86,16 @@ def test_requests_share_a_connection_until_the_server_ends_it(serve):
 )
 def test_a_certificate_is_verified_unless_that_is_not_wanted(serve, changes, trusted):
     port = serve(1, tls=True)[0]
-    kept = Kept(dict(PARAMS, host="localhost", port=port, ssl=True, **changes), "a server")
+    client = HttpClient(dict(PARAMS, host="localhost", port=port, ssl=True, **changes), "a server")
     if trusted:
-        assert kept.send("GET", "/").code == 503
+        assert client.send("GET", "/").code == 503
         return
     with pytest.raises(FleetError) as caught:
-        kept.send("GET", "/")
+        client.send("GET", "/")
     assert caught.value.facts["reason"] == "tls"
 
 
 def test_authorities_that_are_not_there_are_named():
     with pytest.raises(FleetError) as caught:
-        Kept(dict(PARAMS, host="localhost", port=1, ssl=True, ca_path="/nowhere"), "a server")
+        HttpClient(dict(PARAMS, host="localhost", port=1, ssl=True, ca_path="/nowhere"), "a server")
     assert caught.value.facts["reason"] == "tls" and "ca_path" in str(caught.value)

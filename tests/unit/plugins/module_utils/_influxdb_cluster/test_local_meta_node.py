@@ -14,7 +14,7 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.plain import PlainMetaNode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
 
 try:
     from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -45,7 +45,7 @@ def server():
 
 
 def test_it_answers_or_wants_a_password(server):
-    meta = PlainMetaNode({"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400})
+    meta = local_meta_node({"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400})
     server.answers = {"/status": (200, {"raftAddr": "meta1:8089", "leader": "", "peers": None})}
     assert meta.status() == {"raft_address": "meta1:8089", "leader": None, "peers": [], "version": None}
     server.answers = {"/status": (401, {"error": "unable to parse authentication credentials"})}

@@ -1,0 +1,120 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""HTTP client that needs only the standard library, for code that runs on nodes. It ignores proxies, .netrc and redirects.
+
+Ansible's open_url is not used because it loads the host's CA bundle for every request, even without TLS, which costs 60 ms of CPU.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import base64
+import collections
+import contextlib
+import ssl
+
+try:
+    from http.client import HTTPConnection, HTTPException, HTTPSConnection
+    from urllib.parse import urlsplit
+except ImportError:  # Python 2.7
+    from httplib import HTTPConnection, HTTPException, HTTPSConnection  # type: ignore[import-not-found, no-redef]
+    from urlparse import urlsplit  # type: ignore[import-not-found, no-redef]
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+
+try:
+    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Reply = collections.namedtuple("Reply", ["code", "text", "headers"])
+Response = collections.namedtuple("Response", ["status_code", "content", "headers"])
+
+TLS_ERRORS = (ssl.SSLError, getattr(ssl, "CertificateError", ssl.SSLError))
+"""A host name mismatch is not an SSLError before Python 3.7, and Python 2.7.8 has no exception for it."""
+
+
+def basic_auth(username, password):
+    # type: (Any, Any) -> Dict[str, str]
+    """Return the Authorization header, or no header without a user name."""
+    if not username:
+        return {}
+    return {"Authorization": "Basic " + to_native(base64.b64encode(to_bytes(username) + b":" + to_bytes(password or "")))}
+
+
+class HttpClient(object):
+    """A keep-alive connection to one server. server describes it in error messages."""
+
+    def __init__(self, params, server):
+        # type: (Dict[str, Any], str) -> None
+        self.url = connection.base_url(params)
+        self._server = server
+        self._headers = basic_auth(params["username"], params["password"])
+        self._http = _connection(params)
+
+    def send(self, method, path, data=None, headers=None):
+        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Reply
+        """Return the response, whatever its status. After a failure, the next request reconnects."""
+        with self.stream(method, path, data, headers) as response:
+            return Reply(response.status, to_native(response.read(), errors="surrogate_or_replace"), response)
+
+    @contextlib.contextmanager
+    def stream(self, method, path, data=None, headers=None):
+        # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Iterator[Any]
+        """Yield the unread response. Read it to its end, or call close()."""
+        try:
+            self._http.request(method, path, data, dict(self._headers, **(headers or {})))
+            yield self._http.getresponse()
+        except TLS_ERRORS as error:
+            self.close()
+            raise connection.untrusted(self.url, str(error))
+        except (EnvironmentError, HTTPException) as error:
+            self.close()
+            # An HTTPException may quote the URL, which can hold a password with InfluxDB 0.8.
+            cause = str(error) if isinstance(error, EnvironmentError) else ""
+            raise connection.unreachable(self.url, cause or type(error).__name__, self._server)
+
+    def close(self):
+        # type: () -> None
+        self._http.close()
+
+
+class StdlibSession(object):
+    """Replaces requests.Session in a product's client. One connection per request; no cookies and no streaming."""
+
+    def __init__(self, params, server):
+        # type: (Dict[str, Any], str) -> None
+        self.auth = (None, None)  # type: Any
+        self.headers = {"Connection": "close"}
+        self._params = params
+        self._server = server
+
+    def request(self, method, url, data=None, headers=None, **_options):
+        # type: (str, str, Any, Optional[Dict[str, str]], Any) -> Response
+        """Send one request. The timeout and the TLS settings come from the module's parameters."""
+        parts = urlsplit(to_native(url))
+        params = dict(self._params, host=parts.hostname, port=parts.port, ssl=parts.scheme == "https")
+        params["username"], params["password"] = self.auth
+        path = (parts.path or "/") + ("?" + parts.query if parts.query else "")
+        client = HttpClient(params, self._server)
+        with contextlib.closing(client), client.stream(method, path, data, dict(self.headers, **(headers or {}))) as response:
+            return Response(response.status, response.read(), response.msg)
+
+
+def _connection(params):
+    # type: (Dict[str, Any]) -> Any
+    """Return a connection that the first request opens."""
+    host, port = to_native(params["host"]).strip("[]"), int(params["port"])
+    if not params["ssl"]:
+        return HTTPConnection(host, port, timeout=params["timeout"])
+    try:
+        context = connection.tls_context(params["validate_certs"], params["ca_path"])
+    except EnvironmentError as error:
+        raise FleetError("Cannot load the CA certificates: {0}".format(error), remedy="set ca_path to a PEM file", reason="tls")
+    return HTTPSConnection(host, port, timeout=params["timeout"], **({"context": context} if context else {}))
