@@ -92,8 +92,8 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS, survey
 
 try:

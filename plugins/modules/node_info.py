@@ -169,8 +169,8 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
 
 
 def main():

@@ -158,8 +158,8 @@ fixed:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import installable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installable
 
 
 def main():

@@ -152,7 +152,7 @@ tried:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import repack
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -165,18 +165,18 @@ SOURCES = ["file", "cache", "repository", "installed"]
 def keep(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of the module."""
-    packages, wanted = repack.wanted_here(options["name"], options["version"], options["arch"], options["sha256"])
+    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"])
     sources = {
-        "file": repack.File(options["path"], packages),
-        "cache": repack.Cache(packages),
-        "repository": repack.Repository(packages),
-        "installed": repack.Installed(packages),
+        "file": staging.File(options["path"], packages),
+        "cache": staging.Cache(packages),
+        "repository": staging.Repository(packages),
+        "installed": staging.Installed(packages),
     }
     chosen = [sources[name] for name in options["sources"]]
-    found = repack.obtain(chosen, wanted, options["dest"], packages, check_mode)
+    found = staging.obtain(chosen, wanted, options["dest"], packages, check_mode)
     if not options["unpack"] or check_mode:
         return found
-    repack.unpack(found["path"], options["unpack"])
+    staging.unpack(found["path"], options["unpack"])
     return dict(found, changed=True)
 
 

@@ -118,7 +118,7 @@ why:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import offer, repack
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -129,8 +129,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 def offered(options):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of the module."""
-    packages, wanted = repack.wanted_here(options["name"], options["version"], options["arch"])
-    return dict(offer.offered(wanted, packages), changed=False)
+    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
+    return dict(repository.offered(wanted, packages), changed=False)
 
 
 def main():

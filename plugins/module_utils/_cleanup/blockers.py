@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 
@@ -31,7 +31,7 @@ IN_PROGRESS = {
 def find(state_dir, accept):
     # type: (str, List[str]) -> List[str]
     """Return one sentence for each lock, unfinished change and unverified change."""
-    state = node.state(state_dir)
+    state = run_state.state(state_dir)
     return list(_unfinished(state_dir, state)) + list(_unverified(state_dir, state, accept))
 
 

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import CastFlag
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

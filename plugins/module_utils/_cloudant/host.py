@@ -20,7 +20,7 @@ import time
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, node, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, remove_file, sync_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import (
@@ -31,6 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch impor
     launch,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -65,7 +66,7 @@ class Host(object):
 
     def package(self, name):
         # type: (str) -> Dict[str, Any]
-        return node.package(name, self.query, self._root)
+        return installed.package(name, self.query, self._root)
 
     def hostname(self):
         # type: () -> str

@@ -25,7 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.node import installation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
 
 try:

@@ -15,9 +15,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import excerpt
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 
 try:
@@ -83,7 +83,7 @@ class Systemd(object):
     def files(self):
         # type: () -> List[str]
         """The files that say how it is started: unit, drop-ins, environment files, and the script of which systemd made a unit."""
-        return node.service_files(node.service(self.name, "systemd", [], self._run))
+        return service_info.service_files(service_info.service(self.name, "systemd", [], self._run))
 
     def state(self):
         # type: () -> State
@@ -235,7 +235,7 @@ class Sysv(object):
     def files(self):
         # type: () -> List[str]
         """The script or upstart job, and its environment files."""
-        return node.service_files(node.service(self.name, "sysv", [], self._run))
+        return service_info.service_files(service_info.service(self.name, "sysv", [], self._run))
 
     def state(self):
         # type: () -> State

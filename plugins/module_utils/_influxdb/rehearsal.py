@@ -20,10 +20,11 @@ import subprocess
 import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import repack, restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -86,7 +87,7 @@ def rehearse(params, show, clock, sleep):
         return _rehearse(params["program"], params, show, clock, sleep)
     unpacked = params["package"] + ".unpacked"  # beside it: programs may not be allowed to run in /tmp
     try:
-        repack.unpack(params["package"], unpacked)
+        staging.unpack(params["package"], unpacked)
         return _rehearse(unpacked + params["program"], params, show, clock, sleep)
     finally:
         shutil.rmtree(unpacked, ignore_errors=True)

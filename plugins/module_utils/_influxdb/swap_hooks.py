@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
 
 try:

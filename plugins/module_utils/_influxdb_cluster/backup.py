@@ -15,7 +15,7 @@ import gzip
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, listed, local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
     broken,

@@ -15,7 +15,7 @@ __metaclass__ = type
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute

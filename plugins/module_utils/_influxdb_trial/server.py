@@ -20,7 +20,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import finish, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native

@@ -11,7 +11,6 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import repack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
@@ -20,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.che
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -80,7 +80,7 @@ class Worker(object):
         # type: () -> str
         if not self._params["package"]:
             return self._params["program"]
-        repack.unpack(self._params["package"], self._workspace.package)
+        staging.unpack(self._params["package"], self._workspace.package)
         packaged = self._workspace.package + self._params["program"]
         if not os.path.isfile(packaged):
             raise FleetError("The package does not contain {0}".format(self._params["program"]))

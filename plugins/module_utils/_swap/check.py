@@ -12,14 +12,14 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import describe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, Request  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Site  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

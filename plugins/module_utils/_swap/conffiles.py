@@ -16,9 +16,9 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles import PADDING, has_digest, read_bytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import LEFT_BESIDE, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import PADDING, has_digest, read_bytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE, Installed
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

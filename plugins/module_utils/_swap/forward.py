@@ -18,21 +18,21 @@ import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.package_manager import Installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.back import Back, standing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.outage import watch_outage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Starting
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Back, standing
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Site  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

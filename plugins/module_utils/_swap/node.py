@@ -13,11 +13,11 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.dpkg import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes, finish, launch, monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.rpm import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
     Node,
     Request,

@@ -16,11 +16,11 @@ import traceback
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.copies import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Swap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.site import Site
 
 try:
     from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)

@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import package_manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import package_manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import formats
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts, swap_id, unfinished

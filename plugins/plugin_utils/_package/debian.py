@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import IO, Any, BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.debs import RELATIONS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import RELATIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package, damaged
 

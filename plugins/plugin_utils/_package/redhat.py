@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package, damaged
 

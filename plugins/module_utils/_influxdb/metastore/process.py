@@ -14,8 +14,8 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.node import locked
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import locked
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

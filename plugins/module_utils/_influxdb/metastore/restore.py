@@ -21,8 +21,8 @@ import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, sole_backup

@@ -25,7 +25,7 @@ import zlib
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (

@@ -16,7 +16,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, move_aside, plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
     COMPACTS_SINCE,

@@ -25,7 +25,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     free_space,
     listed,

@@ -15,8 +15,8 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, driven
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.back import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
 
 LOST = AnsibleConnectionFailure("lost")
 RUNNING: dict[str, Any] = {"finished": False, "step": "install", "run": "r"}

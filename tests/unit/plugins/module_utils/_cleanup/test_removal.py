@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in_use, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node as host
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import keep, make_room
 
 CHANGE = "influxdb-1.8.10-1.12.4"
@@ -99,7 +99,7 @@ def test_new_backup_in_a_cleaned_directory_offers_a_rollback_again(node):
     node.write(NEWER[0])
     node.clean()
     keep([], node.path(BACKUP + "/files"))
-    assert host.backups(node.path("state/backup")) == [CHANGE]
+    assert run_state.backups(node.path("state/backup")) == [CHANGE]
 
 
 def test_space_is_freed_only_with_the_last_hard_link(node):
@@ -157,7 +157,7 @@ def test_legacy_migration_keeps_its_proof_but_offers_no_rollback(node):
     node.write(LEGACY + "/proved.json", SAME)
     node.clean()
     assert LEGACY + "/proved.json" in node.files()
-    assert host.backups(node.path("state/backup")) == []
+    assert run_state.backups(node.path("state/backup")) == []
 
 
 def test_original_shards_stay_until_their_conversion_is_verified(node):
@@ -198,7 +198,7 @@ def test_interrupted_cleanup_offers_no_rollback_and_resumes(node, monkeypatch):
     monkeypatch.setattr(removal, "remove_entry", os.unlink)  # fails at the first directory
     with pytest.raises(FleetError, match="Cleanup failed"):
         node.clean()
-    assert host.backups(node.path("state/backup")) == []
+    assert run_state.backups(node.path("state/backup")) == []
     monkeypatch.undo()
     node.clean()
     assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json"}

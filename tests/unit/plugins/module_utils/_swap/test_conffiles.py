@@ -18,14 +18,15 @@ import sys
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node, repack, rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.conffiles import read_bytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.debs import Debs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.dpkg import Dpkg
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.rpm import Rpm
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.rpms import Rpms
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, staging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import read_bytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 
 pytestmark = pytest.mark.skipif(
@@ -133,14 +134,14 @@ class Host(object):
         self.manager.install(self.vendor[version])
 
     def stage(self, source, version):
-        return repack.obtain([source], repack.Wanted("db", version + "-1", "all", None), self.state + "/stage", self.archives)
+        return staging.obtain([source], staging.Wanted("db", version + "-1", "all", None), self.state + "/stage", self.archives)
 
     def rebuild(self):
-        return self.stage(repack.Installed(self.archives), "1.0")
+        return self.stage(staging.Installed(self.archives), "1.0")
 
     def rebuild_tainting(self):
         """Stage what earlier versions of the collection staged."""
-        self.stage(repack.File(self.vendor["2.0"], self.archives), "2.0")
+        self.stage(staging.File(self.vendor["2.0"], self.archives), "2.0")
         records, pack = self.archives.conffiles, rpm_file.pack_header
         records.substitutes = records.backdate = lambda *_arguments: {}
         rpm_file.pack_header = lambda header: pack({tag: value for tag, value in header.items() if tag != "BUILDHOST"})
@@ -149,7 +150,7 @@ class Host(object):
         finally:
             rpm_file.pack_header = pack
             del records.substitutes, records.backdate
-        write_json(path + ".json", {key: value for key, value in read_json(path + ".json").items() if key != repack.KEEPS_EDITS})
+        write_json(path + ".json", {key: value for key, value in read_json(path + ".json").items() if key != staging.KEEPS_EDITS})
         return path
 
     def taint(self):
@@ -182,7 +183,7 @@ class Host(object):
         return {name: self.read(name) for name in FILES}
 
     def unprotected(self):
-        return sorted(os.path.basename(path) for path in node.unprotected_conffiles([], self.state, self.run, self.root).get("db", []))
+        return sorted(os.path.basename(path) for path in installed.unprotected_conffiles([], self.state, self.run, self.root).get("db", []))
 
 
 @pytest.fixture(params=["dpkg", "rpm"])

@@ -14,9 +14,10 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.complaint import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, Sysv
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import outage, runtime
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import downtime as outage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
 host = swaps.host

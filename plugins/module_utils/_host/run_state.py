@@ -1,0 +1,120 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the state that earlier runs left in the state directory."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import fcntl
+import io
+import json
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def state(state_dir):
+    # type: (str) -> Dict[str, Any]
+    """Return what the state folder holds."""
+    lines = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    return {
+        "exists": os.path.isdir(state_dir),
+        "lock": lock.read(state_dir),
+        "swap": swap(state_dir),
+        "installation": installation(state_dir),
+        "journal": {"entries": len(lines), "last": lines[-1]} if lines else None,
+        "backups": backups(os.path.join(state_dir, "backup")),
+        "unproved": unproved(os.path.join(state_dir, "backup")),
+    }
+
+
+def swap(state_dir):
+    # type: (str) -> Optional[Dict[str, Any]]
+    """Return how far the last swap came, and whether it still runs; None where there was none."""
+    path = os.path.join(state_dir, "swap.json")
+    if not os.path.exists(path):
+        return None
+    try:
+        found = json.loads(procfs.read_text(path))
+    except ValueError:
+        found = {}
+    keys = ("id", "state", "step", "finished", "outcome")
+    return dict(((key, found.get(key)) for key in keys), running=locked(os.path.join(state_dir, "swap.lock")))
+
+
+def installation(state_dir):
+    # type: (str) -> Optional[Dict[str, Any]]
+    """Return which installer's run took the old release away last, and whether it has ended; None where none did."""
+    try:
+        found = json.loads(procfs.read_text(os.path.join(state_dir, "installer.json")))
+    except (IOError, OSError, ValueError):
+        return None
+    steps = found.get("steps", {})
+    return {"id": found.get("id"), "finished": steps.get("configure") == "ended"} if "uninstall" in steps else None
+
+
+def locked(path):
+    # type: (str) -> bool
+    """Return whether a process holds the lock of a file."""
+    if not os.path.exists(path):
+        return False
+    with io.open(path, "rb") as stream:
+        try:
+            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except (IOError, OSError):
+            return True
+    return False
+
+
+def wait_for_swap(state_dir, seconds, sleep):
+    # type: (str, int, Callable[[float], Any]) -> None
+    """Return when no swap runs on the node any more, at the latest after so many seconds."""
+    pause = 0.5
+    for _attempt in range(int(seconds / pause)):
+        if not locked(os.path.join(state_dir, "swap.lock")):
+            return
+        sleep(pause)
+
+
+def backups(folder):
+    # type: (str) -> List[str]
+    """Return the ids of the complete backups."""
+    names = os.listdir(folder) if os.path.isdir(folder) else []
+    names = [name for name in names if not os.path.exists(os.path.join(folder, name, CLEANED))]
+    return sorted(name for name in names if os.path.isdir(os.path.join(folder, name)) and not name.endswith(".partial"))
+
+
+def unproved(folder):
+    # type: (str) -> List[Dict[str, Any]]
+    """Return the changes after which the node was never found to hold what it held before, neither here nor back there, oldest first.
+
+    Each with its id, and since when that is so (seconds since 1970). Copies that a later attempt put aside (ID~RUN) are settled.
+    """
+    begun = [name for name in backups(folder) if "~" not in name and os.path.exists(os.path.join(folder, name, "swap", "before.json"))]
+    prints = [(name, os.path.join(folder, name, "fingerprint.json")) for name in begun]
+    found = [{"id": name, "since": os.stat(path).st_mtime} for name, path in prints if os.path.exists(path) and not _is_settled(path)]
+    return sorted(found, key=lambda one: one["since"])
+
+
+def _is_settled(fingerprint):
+    # type: (str) -> bool
+    """Was the fingerprint met, or its loss accepted?"""
+    return any(os.path.exists(os.path.join(os.path.dirname(fingerprint), name)) for name in ("proved.json", "accepted.json"))
+
+
+def disk(path):
+    # type: (str) -> Dict[str, int]
+    """Return the free and total bytes of the file system that holds path, or will hold it."""
+    while not os.path.exists(path):
+        path = os.path.dirname(path)
+    found = os.statvfs(path)
+    return {"free": found.f_bavail * found.f_frsize, "total": found.f_blocks * found.f_frsize}

@@ -1,0 +1,245 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Inspects a service under systemd, sysv, upstart or runit. Read-only; `root` prefixes absolute paths in tests."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import os
+import pwd
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+UNIT_PROPERTIES = (
+    "Id,LoadState,ActiveState,SubState,UnitFileState,MainPID,User,Group,ExecStart,EnvironmentFiles,EnvironmentFile,"
+    "FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,Environment,LimitNOFILE"
+)
+RUNIT = "/etc/sv/"
+NO_SERVICE = {
+    "manager": None,
+    "exists": False,
+    "active": False,
+    "enabled": False,
+    "pid": None,
+    "user": None,
+    "group": None,
+    "exec": None,
+    "environment_files": [],
+    "unit_files": [],
+    "scripts": [],
+    "restart": {"prevented": [], "differs": []},
+}  # type: Dict[str, Any]
+
+
+def init_system(run, root=""):
+    # type: (Callable[[List[str]], Any], str) -> str
+    """Return what starts services: systemd, upstart or sysv."""
+    if os.path.isdir(root + "/run/systemd/system"):
+        return "systemd"
+    answer = run(["initctl", "version"])
+    return "upstart" if answer.rc == 0 and "upstart" in answer.out else "sysv"
+
+
+def service(name, init, processes, run, root=""):
+    # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    """Return the service as the node's init system, or runit, knows it. User and group are None where nothing tells them."""
+    if os.path.isdir(root + RUNIT + name + "/supervise"):
+        return runit_service(name, processes, run, root)
+    by_script = script_service(name, processes, run, root)
+    if init != "systemd":
+        return by_script
+    answer = run(["systemctl", "show", name + ".service", "--property", UNIT_PROPERTIES])
+    return systemd_service(name, properties(answer.out), processes, by_script, root)
+
+
+def properties(text):
+    # type: (str) -> Dict[str, List[str]]
+    """Return what systemctl show prints: property -> values, for some are printed once for each value."""
+    found = {}  # type: Dict[str, List[str]]
+    for line in text.splitlines():
+        key, _equals, value = line.partition("=")
+        if value:
+            found.setdefault(key, []).append(value)
+    return found
+
+
+def systemd_service(name, shown, processes, by_script, root=""):
+    # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], str) -> Dict[str, Any]
+    """Return a service from its unit's properties. A unit made from an init script is judged as a script."""
+    first = {key: values[0] for key, values in shown.items()}
+    generated = by_script["exists"] and "SourcePath" in first
+    if first.get("LoadState", "not-found") == "not-found":
+        return dict(NO_SERVICE, name=name, unit=name + ".service", manager="systemd")
+    main = int(first.get("MainPID", 0)) or _unit_process(first["Id"], processes, root)
+    user = first.get("User") or by_script["user"] or _of(processes, main, "user")
+    files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
+    environment_files = by_script["environment_files"] if generated else _environment_files(shown, root)
+    served = [process for process in processes if process["pid"] == main and not generated]
+    return {
+        "name": name,
+        "unit": first["Id"],
+        "manager": "systemd",
+        "exists": True,
+        "active": first.get("ActiveState") in ("active", "reloading") and (not generated or bool(main)),
+        "enabled": first.get("UnitFileState", "").startswith("enabled") or (generated and by_script["enabled"]),
+        "pid": main or None,
+        "user": user,
+        "group": first.get("Group") or by_script["group"] or _of(processes, main, "group") or primary_group(user),
+        "exec": _command(shown.get("ExecStart", [])) if not generated else None,
+        "environment_files": environment_files,
+        "unit_files": [path for path in files if path and "/systemd/generator" not in path],
+        "scripts": by_script["scripts"],
+        "restart": {
+            "prevented": [] if generated else restart.prevented(first, root),
+            "differs": [text for one in served for text in restart.differences(first, environment_files, one, root + "/proc")],
+        },
+    }
+
+
+def service_files(found):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the files that say how a service is started, which is the result of service()."""
+    return [path for part in ("unit_files", "scripts", "environment_files") for path in found[part]]
+
+
+def script_service(name, processes, run, root=""):
+    # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    """Return a service that an init script or an upstart job starts.
+
+    Not every script's status tells the truth (0.8's answers 0 for a stopped server): a process has to be there too.
+    """
+    candidates = ["/etc/init.d/" + name, "/etc/init/" + name + ".conf"]
+    scripts = [path for path in candidates if os.path.exists(root + path)]
+    if not scripts:
+        return dict(NO_SERVICE, name=name, unit=None, manager="sysv")
+    text = procfs.read_text(root + scripts[0])
+    main = _script_process(name, text, processes, run, root)
+    return {
+        "name": name,
+        "unit": None,
+        "manager": "sysv",
+        "exists": True,
+        "active": bool(main),
+        "enabled": _enabled_script(name, root),
+        "pid": main,
+        "user": _of(processes, main, "user") or _assigned("user", text),
+        "group": _of(processes, main, "group") or _assigned("group", text),
+        "exec": None,
+        "environment_files": [
+            path for path in ("/etc/default/" + name, "/etc/sysconfig/" + name) if os.path.isfile(root + path)
+        ],
+        "unit_files": [],
+        "scripts": scripts,
+        "restart": NO_SERVICE["restart"],
+    }
+
+
+def runit_service(name, processes, run, root=""):
+    # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    """Return a service that runit supervises, as Cloudant Local's. sv status: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."."""
+    folder = RUNIT + name
+    state = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", folder]).out)
+    main = int(state.group(1)) if state else None
+    user = _of(processes, main, "user")
+    return dict(
+        NO_SERVICE,
+        name=name,
+        unit=None,
+        manager="runit",
+        exists=True,
+        active=bool(main),
+        enabled=not os.path.exists(root + folder + "/down"),
+        pid=main,
+        user=user,
+        group=_of(processes, main, "group") or primary_group(user),
+        scripts=[folder + "/run"],
+    )
+
+
+def belongs(process, found, root=""):
+    # type: (Dict[str, Any], Dict[str, Any], str) -> bool
+    """Return whether a process is one of a service: its main process, or in the control group of its unit."""
+    return process["pid"] == found["pid"] or found["unit"] in procfs.units(process["pid"], root + "/proc")
+
+
+def primary_group(user):
+    # type: (Optional[str]) -> Optional[str]
+    """Return the group that systemd gives to a unit that names a user and no group (systemd.exec(5))."""
+    try:
+        return procfs.group_name(pwd.getpwnam(user).pw_gid) if user else None
+    except KeyError:
+        return None
+
+
+def _of(processes, pid, key):
+    # type: (List[Dict[str, Any]], Optional[int], str) -> Optional[str]
+    return next((process[key] for process in processes if process["pid"] == pid), None)
+
+
+def _unit_process(unit, processes, root):
+    # type: (str, List[Dict[str, Any]], str) -> Optional[int]
+    """Return the oldest process in a unit's control group: a unit made from an init script has no main process."""
+    inside = [process["pid"] for process in processes if unit in procfs.units(process["pid"], root + "/proc")]
+    return inside[0] if inside else None
+
+
+def _command(values):
+    # type: (List[str]) -> Optional[str]
+    """Return the command line in { path=... ; argv[]=... ; ... }."""
+    match = re.search(r"argv\[\]=(.*?) ;", values[0] + " ;") if values else None
+    return " ".join(procfs.mask_args(match.group(1).split(" "))) if match else None
+
+
+def _environment_files(shown, root):
+    # type: (Dict[str, List[str]], str) -> List[str]
+    """Return the environment files that exist. systemd before 240 shows them under the singular name; they may be patterns."""
+    values = shown.get("EnvironmentFiles", []) + shown.get("EnvironmentFile", [])
+    patterns = [re.sub(r" \(ignore_errors=\w+\)$", "", value) for value in values]
+    return [path[len(root) :] for pattern in patterns for path in sorted(glob.glob(root + pattern))]
+
+
+def _script_process(name, text, processes, run, root):
+    # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Optional[int]
+    """Return the process that the script started: the one in its pid file, or else the oldest if the script says it runs."""
+    pids = [process["pid"] for process in processes]
+    noted = [pid for pid in (_pid(root + path) for path in _pid_files(name, text)) if pid in pids]
+    if noted or not pids:
+        return noted[0] if noted else None
+    return pids[0] if run(["service", name, "status"]).rc == 0 else None
+
+
+def _pid_files(name, text):
+    # type: (str, str) -> List[str]
+    """Return where a script may keep its pid: what it says, and where 0.7 and 0.8 do."""
+    stated = re.findall(r"^\s*pidfile=[\"']?(/[^\s\"'$]+)", text, re.IGNORECASE | re.MULTILINE)
+    return stated + ["/var/run/{0}.pid".format(name), "/opt/{0}/shared/{0}.pid".format(name)]
+
+
+def _pid(path):
+    # type: (str) -> int
+    text = procfs.read_text(path).strip()
+    return int(text) if text.isdigit() else 0
+
+
+def _enabled_script(name, root):
+    # type: (str, str) -> bool
+    """Return whether a script starts at boot: Debian's and Red Hat's folders of links, or an upstart job."""
+    patterns = ["/etc/rc[2-5].d/S[0-9][0-9]", "/etc/rc.d/rc[2-5].d/S[0-9][0-9]"]
+    links = [path for pattern in patterns for path in glob.glob(root + pattern + name)]
+    return bool(links) or os.path.exists("{0}/etc/init/{1}.conf".format(root, name))
+
+
+def _assigned(variable, text):
+    # type: (str, str) -> Optional[str]
+    match = re.search(r"^\s*" + variable + r"=[\"']?([a-z_][\w-]*)[\"']?\s*$", text, re.IGNORECASE | re.MULTILINE)
+    return match.group(1) if match else None

@@ -1,0 +1,123 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Collects the result of node_info: machine, package, service, processes and state. Read-only; `root` prefixes paths in tests."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import base64
+import io
+import platform
+import re
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import (
+    disk,
+    state,
+    wait_for_swap,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service_info import (
+    belongs,
+    init_system,
+    service,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import (
+    architecture,
+    package,
+    unprotected_conffiles,
+)
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SECRET_SETTING = re.compile(
+    r"""((?:password|secret|token)[\w.-]*["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""", re.IGNORECASE
+)
+"""In TOML and JSON; what is not in quotes is a number or a yes or no."""
+UNMASKABLE = ("\0", '"""', "'''")
+"""In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
+def look(options, uid):
+    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    """Return everything node_info tells of this machine, once no swap runs on it.
+
+    uid: who asks. options: those of describe(), and wait, the seconds to wait for a swap at most.
+    """
+    if uid != 0:
+        raise FleetError(
+            "The module runs as the user with the number {0}, who cannot see the processes and files of others".format(uid),
+            "root",
+            "set become: true",
+        )
+    wait_for_swap(options["state_dir"], options["wait"], time.sleep)
+    return describe(options, run_command, time.time())
+
+
+def describe(options, run, now, root=""):
+    # type: (Dict[str, Any], Callable[[List[str]], Any], float, str) -> Dict[str, Any]
+    """Return everything node_info tells. options: package, program, service, environment_prefix, state_dir, others, files."""
+    init = init_system(run, root)
+    prefix = options["environment_prefix"]
+    products = [_product(names, prefix, init, run, root) for names in [options] + options["others"]]
+    return {
+        "node": dict(
+            products[0],
+            unprotected_conffiles=unprotected_conffiles([one["package"] for one in products], options["state_dir"], run, root),
+            machine=machine(init, run, now),
+            state=state(options["state_dir"]),
+            disk={"state_dir": disk(options["state_dir"])},
+        ),
+        "others": products[1:],
+        "files": {path: file(root + path, path.startswith(options["state_dir"] + "/")) for path in options["files"]},
+    }
+
+
+def _product(names, prefix, init, run, root):
+    # type: (Dict[str, Any], str, str, Callable[[List[str]], Any], str) -> Dict[str, Any]
+    """Return what is there of one product. names: package, program, service."""
+    processes = procfs.find(names["program"], root + "/proc")
+    found = service(names["service"], init, processes, run, root)
+    for process in processes:
+        process["service"] = belongs(process, found, root)
+        process["unit"] = procfs.service_unit(process["pid"], root + "/proc")
+    main = found["pid"]
+    return {
+        "package": package(names["package"], run, root),
+        "service": found,
+        "processes": processes,
+        "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
+    }
+
+
+def file(path, is_note=False):
+    # type: (str, bool) -> Dict[str, str]
+    """Return a file as slurp does, with content or msg, and without secrets. is_note: one of this collection's own, as it is."""
+    try:
+        with io.open(path, encoding="latin-1", newline="") as stream:  # which keeps every byte as it is
+            text = stream.read()
+    except (IOError, OSError) as error:
+        return {"msg": "{0}: {1}".format(path, error.strerror)}
+    if not is_note:
+        if any(mark in text for mark in UNMASKABLE):
+            return {"msg": "{0} may hold secrets that cannot be told from the rest".format(path)}
+        text = procfs.mask_logins(SECRET_SETTING.sub(r'\1"{0}"'.format(procfs.MASK), text))
+    return {"content": base64.b64encode(text.encode("latin-1")).decode("ascii")}
+
+
+def machine(init, run, now):
+    # type: (str, Callable[[List[str]], Any], float) -> Dict[str, Any]
+    """Return what the node itself is."""
+    return {
+        "hostname": platform.node(),
+        "arch": architecture(run),
+        "init": init,
+        "python": platform.python_version(),
+        "time": round(now, 3),
+    }

@@ -1,0 +1,125 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What would keep dpkg from installing a package here: asked of dpkg itself, before anything is changed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import io
+import os
+import re
+import shutil
+import tempfile
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+# dpkg looks at Depends when the files are in place already, and at the others before: so Depends is written as Pre-Depends here.
+ASKED = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
+# With these it goes on after the first problem, and tells them all. A dry run changes nothing whatever is forced.
+DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
+# dpkg notes a dry run in its log as if it were an installation.
+ONLY_ASK = ["--dry-run", "--log=/dev/null"]
+
+DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
+
+
+def obstacles(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
+    """Return status, unmet, displaced and diverted of node_install_info."""
+    searched = run(["dpkg-query", "-S"] + package["files"]).out.splitlines() if package["files"] else []
+    displaced = owners(package, searched, run)
+    return {
+        "status": run(["dpkg-query", "-W", "-f", "${Status}", package["name"]]).out,
+        "unmet": unmet(package, [one["name"] for one in displaced], run),
+        "displaced": displaced,
+        "diverted": diverted(package["files"], searched),
+    }
+
+
+def unmet(package, without, run):
+    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    """Return each relation of the package that the node does not meet, and what is there instead: an empty package with the same
+    relations is shown to dpkg. Conflicts with packages that are removed before (without) are none.
+    """
+    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    try:
+        os.mkdir(os.path.join(folder, "DEBIAN"))
+        with io.open(os.path.join(folder, "DEBIAN", "control"), "w", encoding="utf-8") as control:
+            control.write(u"" + control_of(package))
+        os.chmod(folder, 0o755)
+        built = run(["dpkg-deb", "-b", folder, folder + ".deb"])
+        answer = run(DRY_RUN + ONLY_ASK + ["--install", folder + ".deb"]) if built.rc == 0 else built
+    finally:
+        shutil.rmtree(folder)
+        if os.path.exists(folder + ".deb"):
+            os.remove(folder + ".deb")
+    problems = problems_in(answer.out + answer.err, package["name"])
+    if answer.rc != 0 and not problems:
+        problems = [{"relation": "", "found": said(answer)}]
+    return [one for one in problems if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))]
+
+
+def control_of(package):
+    # type: (Dict[str, Any]) -> str
+    """Return the control file of a package that holds nothing and asks for the same."""
+    fields = collections.OrderedDict()  # type: Dict[str, List[str]]
+    for field, shown in ASKED:
+        if package["relations"].get(field):
+            fields.setdefault(shown, []).append(package["relations"][field])
+    lines = ["Package: " + package["name"], "Version: " + package["version"], "Architecture: " + package["arch"]]
+    lines += ["{0}: {1}".format(field, ", ".join(values)) for field, values in fields.items()]
+    return "\n".join(lines + ["Maintainer: dbfleet", "Description: a question to dpkg", ""])
+
+
+def problems_in(text, name):
+    # type: (str, str) -> List[Dict[str, str]]
+    """Read what dpkg says of relations: " influxdb pre-depends on curl", and below it "  curl is not installed."."""
+    found = []  # type: List[Dict[str, str]]
+    for line in text.splitlines():
+        relation = re.match(r" {0} (?:pre-)?(depends on|conflicts with|breaks) (.*)".format(re.escape(name)), line)
+        if relation:
+            found.append({"relation": " ".join(relation.groups()), "found": ""})
+        elif found and line.startswith("  "):
+            found[-1]["found"] = "; ".join(part for part in (found[-1]["found"], line.strip().rstrip(".")) if part)
+    return found
+
+
+def owners(package, searched, run):
+    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, Any]]
+    """Return the other installed packages that hold files of this one, which dpkg does not overwrite. searched: what dpkg-query -S printed.
+
+    A package that says Replaces may overwrite them.
+    """
+    held = collections.OrderedDict()  # type: Dict[str, List[str]]
+    allowed = re.findall(r"(?:^|,)\s*([^\s,(]+)", package["relations"].get("Replaces") or "")
+    for line in searched:
+        names, _colon, path = line.partition(": ")
+        for name in [] if DIVERSION.match(line) else names.split(", "):
+            if name.partition(":")[0] not in [package["name"]] + allowed and not os.path.isdir(path):
+                held.setdefault(name, []).append(path)
+    return [_owner(name, files, run) for name, files in held.items()]
+
+
+def diverted(files, searched):
+    # type: (List[str], List[str]) -> List[Dict[str, str]]
+    """Return the files that dpkg puts elsewhere, as dpkg-divert told it; it prints from where and, in the next line, to where."""
+    ends = [match.groups() for match in map(DIVERSION.match, searched) if match]
+    pairs = {source[1]: target[1] for source, target in zip(ends, ends[1:]) if (source[0], target[0]) == ("from", "to")}
+    return [{"path": path, "to": pairs[path]} for path in sorted(pairs) if path in files]
+
+
+def _owner(name, files, run):
+    # type: (str, List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
+    """needed: why dpkg would not remove it, "" where it would."""
+    version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
+    removal = run(["dpkg"] + ONLY_ASK + ["--remove", name])
+    return {"name": name, "version": version, "files": files, "needed": said(removal) if removal.rc else ""}

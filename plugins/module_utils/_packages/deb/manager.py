@@ -1,0 +1,133 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Debian packages: which version is installed, what a file holds, and installing it without a question."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import hashlib
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
+    Fields,
+    Installed,
+    PackageManager,
+)
+
+try:
+    from typing import Any, Callable, List, Set  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+# --force-confold: a configuration file changed by the user is never asked about and never overwritten.
+# --force-downgrade: on by default, but dpkg.cfg can turn it off, and the way back needs it.
+INSTALL = ["dpkg", "--force-confold", "--force-downgrade", "--install"]
+
+
+def parse_status(result):
+    # type: (Result) -> Installed
+    """Read the answer of dpkg-query; dpkg keeps removed packages as "deinstall ok config-files"."""
+    status, _tab, version = result.out.strip().partition("\t")
+    words = status.split()
+    if result.rc != 0 or len(words) != 3 or words[2] in ("not-installed", "config-files"):
+        return Installed("", True)
+    return Installed(version, words[1:] == ["ok", "installed"])
+
+
+class Dpkg(PackageManager):
+    """The package manager of Debian and of what descends from it."""
+
+    program = "dpkg"
+
+    def __init__(self, install, sleep, run=run_command, info="/var/lib/dpkg/info"):
+        # type: (Callable[[List[str]], Any], Callable[[float], Any], Callable[..., Result], str) -> None
+        super(Dpkg, self).__init__(install, sleep, run)
+        self._info = info
+
+    @staticmethod
+    def locked(text):
+        # type: (str) -> bool
+        """The wording of 2013 and of today."""
+        return "locked by another process" in text or "Unable to acquire the dpkg" in text
+
+    def installed(self, name):
+        # type: (str) -> Installed
+        return parse_status(self._run(["dpkg-query", "-W", "-f", "${Status}\t${Version}", name]))
+
+    def conffiles(self, root=""):
+        # type: (str) -> DebConffiles
+        """Return dpkg's records of configuration files."""
+        return DebConffiles(self._run, root, self._sleep)
+
+    def fields(self, path):
+        # type: (str) -> Fields
+        result = self._run(["dpkg-deb", "-W", "--showformat=${Package}\t${Version}", path])
+        name, tab, version = result.out.strip().partition("\t")
+        if result.rc != 0 or not tab:
+            raise FleetError("{0} is not a Debian package: {1}".format(path, result.err.strip()), remedy="Stage the package again")
+        return Fields(name, version)
+
+    def changed_at(self, name):
+        # type: (str) -> float
+        """When the package was last unpacked (epoch), 0.0 where that is not known."""
+        for candidate in (name + ".list", name + ":amd64.list"):
+            try:
+                return os.stat(os.path.join(self._info, candidate)).st_mtime
+            except OSError:
+                continue
+        return 0.0
+
+    def brought(self, name, path):
+        # type: (str, str) -> bool
+        """Is a file as the installed package brought it, there or as a copy that its scripts made of another of its files?
+
+        dpkg notes the MD5 of each file. A machine in FIPS mode knows none, and there every file counts as changed.
+        """
+        try:
+            with open(path, "rb") as source:
+                return hashlib.md5(source.read()).hexdigest() in self._digests(name)
+        except ValueError:
+            return False
+
+    def _digests(self, name):
+        # type: (str) -> Set[str]
+        for candidate in (name + ".md5sums", name + ":amd64.md5sums"):
+            try:
+                with open(os.path.join(self._info, candidate)) as source:
+                    return {line.split()[0] for line in source if line.strip()}
+            except (IOError, OSError):
+                continue
+        return set()
+
+    def starts_service(self, path):
+        # type: (str) -> bool
+        """Does the package start or restart its service by itself, as those of distributions do?"""
+        script = self._run(["dpkg-deb", "-I", path, "postinst"]).out
+        return "deb-systemd-invoke" in script or "invoke-rc.d" in script
+
+    def install(self, *paths):
+        # type: (*str) -> None
+        """Install the files, in this order. A package that was on hold is so again: dpkg forgets that with the installation."""
+        names = [self.fields(path).name for path in paths]
+        selections = self._run(["dpkg", "--get-selections"] + names).out.splitlines()
+        held = [line for line in selections if line.endswith("hold")]
+        try:
+            self._change(INSTALL + list(paths), "install", paths)
+        finally:
+            if held:
+                self._run(["dpkg", "--set-selections"], data="\n".join(held) + "\n")
+
+    def remove(self, names):
+        # type: (List[str]) -> None
+        """Remove those of the packages that are there; their configuration stays."""
+        there = [name for name in names if self.installed(name).version]
+        if there:
+            self._change(["dpkg", "--remove"] + there, "remove", there)

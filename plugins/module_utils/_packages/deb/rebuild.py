@@ -1,0 +1,254 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Debian packages as files: what they hold, where a node may have some, and how one is made anew from what is installed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import io
+import os
+import re
+import shutil
+import stat
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import deb_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles, listed_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
+
+try:
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+KIB = 1024
+CACHE = "/var/cache/apt/archives"
+RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
+"""The fields of a package that name others, as far as they can keep it from being installed."""
+LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited")
+# Four bounded tries at most: a node without a way to its repositories must not wait for long.
+APT = ["-q", "-o", "Acquire::Retries=1", "-o", "Acquire::http::Timeout=20", "-o", "Acquire::https::Timeout=20"]
+
+
+class Debs(object):
+    """What dpkg and apt know of package files. root is put before the paths of installed files, so that tests can bring their own."""
+
+    ending = ".deb"
+    fresh = "bring the node's lists up to date (apt-get update)"
+
+    def __init__(self, run=run_command, root="", cache=CACHE):
+        # type: (Callable[[List[str]], Any], str, str) -> None
+        self.run = run
+        self.root = root
+        self.cache = cache
+        self.conffiles = DebConffiles(run, root)
+
+    # What a file holds
+
+    def fields(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return name, version and arch of a package."""
+        answer = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
+        if answer.rc != 0:
+            raise FleetError("{0} is not a readable package: {1}".format(path, answer.err.strip()))
+        fields = dict(line.split(": ", 1) for line in answer.out.splitlines() if ": " in line)
+        names = {"name": "Package", "version": "Version", "arch": "Architecture"}
+        return {key: fields.get(name, "") for key, name in names.items()}
+
+    def file_name(self, record):
+        # type: (Dict[str, Any]) -> str
+        """Return the usual name of a package file; the colon of an epoch is written as apt does."""
+        return "{0}_{1}_{2}.deb".format(record["name"], record["version"].replace(":", "%3a"), record["arch"])
+
+    def members(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return the regular files and hard links of a package: path -> sha256 (of a link: that of what it links to)."""
+        return deb_file.members(path)
+
+    def unpack(self, path, folder):
+        # type: (str, str) -> None
+        """Unpack a package's files below a folder."""
+        done = self.run(["dpkg-deb", "--extract", path, folder])
+        if done.rc != 0:
+            raise FleetError(
+                "{0} cannot be unpacked: {1}".format(path, done.err.strip()),
+                "a whole package, and room beside it",
+                "see to that and run again",
+            )
+
+    def describe(self, path):
+        # type: (str) -> Dict[str, Any]
+        """Return what a package says of itself beside its name: installed_size in bytes, relations, files, conffiles."""
+        listed = self.run(["dpkg-deb", "-I", path, "conffiles"])
+        conffiles = [line.strip() for line in listed.out.splitlines() if line.startswith("/")] if listed.rc == 0 else []
+        files, texts = deb_file.contents(path, conffiles)
+        size = self.run(["dpkg-deb", "-f", path, "Installed-Size"]).out.strip()
+        relations = self.run(["dpkg-deb", "-f", path] + RELATIONS).out
+        return {
+            "installed_size": int(size) * KIB if size.isdigit() else 0,
+            "relations": dict(line.split(": ", 1) for line in relations.splitlines() if ": " in line),
+            "files": files,
+            "conffiles": texts,
+        }
+
+    # Where a node may have some
+
+    def cached(self, name):
+        # type: (str) -> List[str]
+        """Return what apt keeps of its downloads of a package."""
+        return sorted(glob.glob(os.path.join(self.cache, name + "_*.deb")), reverse=True)
+
+    def offered(self, name):
+        # type: (str) -> List[str]
+        """Return the versions that the node's repositories offer."""
+        rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
+        return [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")]
+
+    def download(self, name, version, folder):
+        # type: (str, str, str) -> str
+        """Fetch a version that is offered, and return its path."""
+        package = "{0}={1}".format(name, version)
+        answer = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', folder] + APT + ["download", package])
+        found = glob.glob(os.path.join(folder, "*.deb"))
+        if answer.rc != 0 or len(found) != 1:
+            raise FleetError("apt-get download {0} failed: {1}".format(package, answer.err.strip()))
+        return found[0]
+
+    # Made anew
+
+    def installed(self, name):
+        # type: (str) -> Dict[str, Any]
+        """Return name, version and arch of a package that is installed as a whole."""
+        found = installed.dpkg_package(name, self.run, self.root)
+        # The first word is what apt is to do with it, such as hold.
+        if not found or not (found["status"] or "").endswith(" ok installed"):
+            raise FleetError("dpkg calls it {0}".format(found["status"] if found else "unknown"))
+        return found
+
+    def files(self, name):
+        # type: (str) -> List[Tuple[str, str]]
+        """Return path in the package and path on disk of all that the package installed and that is there."""
+        conffiles = self._conffiles(name)
+        listed = listed_files(self.run(["dpkg-query", "-L", name]).out)
+        obsolete = self.conffiles.obsolete(name)  # packed as ordinary files, they would be deleted by the next update
+        pairs = [(path, self.root + source) for path, source in listed if path not in obsolete]
+        missing = [path for path, source in pairs if not os.path.lexists(source)]
+        held = self._held(name)
+        lost = [
+            path
+            for path in missing
+            if path not in conffiles and not path.startswith(DISPENSABLE) and (not held or path in held)
+        ]
+        if lost:
+            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
+        return [pair for pair in pairs if pair[0] not in missing]
+
+    def build(self, name, files, folder):
+        # type: (str, List[Tuple[str, str]], str) -> str
+        """Pack the files of an installed package again, with its own scripts, and return the package's path in folder."""
+        tree, package = os.path.join(folder, "tree"), os.path.join(folder, "package.deb")
+        os.mkdir(tree)
+        copy_tree(files, tree)
+        os.chmod(tree, 0o755)
+        self._control(name, tree, [path for path, _source in files])
+        # gzip at its fastest: the node serves meanwhile, and every dpkg reads it.
+        answer = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
+        if answer.rc != 0:
+            raise FleetError("dpkg-deb could not build the package: {0}".format(answer.err.strip()))
+        return package
+
+    def _held(self, name):
+        # type: (str) -> List[str]
+        """Return the paths that hold something, as the package's digests list them; where there are none, it is not known.
+
+        What is listed beside them is a folder, or a link: people move /var/lib/influxdb away, and nothing is lost by that.
+        """
+        digests = [path for path in self._control_files(name) if path.endswith(".md5sums")]
+        lines = [line for path in digests for line in _lines(self.root + path)]
+        return ["/" + line.split(None, 1)[1].strip() for line in lines if len(line.split(None, 1)) == 2]
+
+    def _control_files(self, name):
+        # type: (str) -> List[str]
+        return self.run(["dpkg-query", "--control-path", name]).out.splitlines()
+
+    def _conffiles(self, name):
+        # type: (str) -> List[str]
+        return [conffile.path for conffile in self.conffiles.listed(name)]
+
+    def _control(self, name, tree, present):
+        # type: (str, str, List[str]) -> None
+        """Write DEBIAN/: the fields that dpkg knows, and the package's own scripts and lists."""
+        folder = os.path.join(tree, "DEBIAN")
+        os.mkdir(folder)
+        os.chmod(folder, 0o755)
+        for path in self._control_files(name):
+            shutil.copy2(self.root + path, os.path.join(folder, path.rpartition(".")[2]))
+        _write(os.path.join(folder, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out))
+        kept = [path for path in self._conffiles(name) if path in present]
+        if kept:
+            _write(os.path.join(folder, "conffiles"), "".join(path + "\n" for path in kept))
+            self.conffiles.backdate(name, os.path.join(folder, "conffiles"))
+
+
+def _lines(path):
+    # type: (str) -> List[str]
+    with io.open(path, encoding="utf-8", errors="replace") as stream:
+        return stream.read().splitlines()
+
+
+def control_fields(text):
+    # type: (str) -> str
+    """Return the control file of a package from what dpkg-query -s prints, without what describes the installation."""
+    fields = re.split(r"\n(?=\S)", text.strip())
+    return "".join(field + "\n" for field in fields if field.split(":", 1)[0] not in LEFT_OUT_OF_CONTROL)
+
+
+def copy_tree(files, tree):
+    # type: (List[Tuple[str, str]], str) -> None
+    """Copy files (path in the package, path on disk) below tree with owners, modes, times, symbolic and hard links.
+
+    A folder that is a symbolic link on this machine (/lib on a merged /usr) but has files below it is a folder in the package.
+    """
+    folders = {os.path.dirname(path) for path, _source in files}
+    linked = {}  # type: Dict[Tuple[int, int], str]
+    for path, source in files:
+        copy = tree + path
+        if not os.path.isdir(os.path.dirname(copy)):  # deleted together with a configuration file
+            os.makedirs(os.path.dirname(copy), 0o755)
+        found = os.stat(source) if path in folders else os.lstat(source)
+        inode = (found.st_dev, found.st_ino)
+        if inode in linked:
+            os.link(linked[inode], copy)
+            continue
+        _copy_one(source, copy, found)
+        if stat.S_ISREG(found.st_mode) and found.st_nlink > 1:
+            linked[inode] = copy
+
+
+def _copy_one(source, copy, found):
+    # type: (str, str, os.stat_result) -> None
+    if stat.S_ISLNK(found.st_mode):
+        os.symlink(os.readlink(source), copy)
+    elif stat.S_ISDIR(found.st_mode):
+        os.mkdir(copy)
+    elif stat.S_ISREG(found.st_mode):
+        shutil.copyfile(source, copy)
+    else:
+        raise FleetError("{0} is neither a file nor a folder nor a link".format(source))
+    os.lchown(copy, found.st_uid, found.st_gid)
+    if not stat.S_ISLNK(found.st_mode):
+        os.chmod(copy, stat.S_IMODE(found.st_mode))
+        os.utime(copy, (found.st_atime, found.st_mtime))
+
+
+def _write(path, text):
+    # type: (str, str) -> None
+    with io.open(path, "w", encoding="utf-8") as stream:
+        stream.write(u"" + text)
+    os.chmod(path, 0o644)

@@ -1,0 +1,88 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What would keep a package from being installed here, found before anything is changed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import array
+import fcntl
+import io
+import os
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+READ_ONLY = 1  # ST_RDONLY of statvfs(3)
+FS_IOC_GETFLAGS = 0x80086601 if array.array("l").itemsize == 8 else 0x80046601
+IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
+
+
+def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
+    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    """Return everything node_install_info tells. package: name, version, arch, relations, files; replaced: paths of files."""
+    manager = installed.package(package["name"], run)["manager"]
+    asked = rpm_dependencies if manager == "rpm" else deb_dependencies
+    return dict(asked.obstacles(package, run), manager=manager, fixed=fixed(replaced, package["files"], mounts))
+
+
+def fixed(replaced, files, mounts):
+    # type: (List[str], List[str], str) -> List[Dict[str, str]]
+    """Return the files that cannot be replaced by renaming another one over them, and folders that cannot be written to."""
+    points = mount_points(mounts)
+    found = []
+    for path in replaced:
+        real = os.path.realpath(path)
+        if real in points:
+            found.append({"path": real, "why": "mounted"})
+        elif _is_immutable(real):
+            found.append({"path": real, "why": "immutable"})
+    folders = sorted({_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]})
+    for folder in folders:
+        if os.statvfs(folder).f_flag & READ_ONLY:
+            found.append({"path": folder, "why": "read-only"})
+        elif _is_immutable(folder):
+            found.append({"path": folder, "why": "immutable"})
+    return found
+
+
+def mount_points(path):
+    # type: (str) -> List[str]
+    """Return what is mounted, files too; proc(5) writes blanks and the like as octal numbers."""
+    with io.open(path, encoding="utf-8", errors="replace") as stream:
+        points = [line.split(" ")[4] for line in stream if line.count(" ") > 4]
+    return [re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), point) for point in points]
+
+
+def _is_immutable(path):
+    # type: (str) -> bool
+    """chattr +i; file systems without such flags have no immutable files."""
+    flags = array.array("l", [0])
+    try:
+        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+    except OSError:
+        return False
+    try:
+        fcntl.ioctl(descriptor, FS_IOC_GETFLAGS, flags, True)
+    except (IOError, OSError):
+        return False
+    finally:
+        os.close(descriptor)
+    return bool(flags[0] & IMMUTABLE)
+
+
+def _existing(folder):
+    # type: (str) -> str
+    while not os.path.isdir(folder):
+        folder = os.path.dirname(folder)
+    return folder

@@ -1,0 +1,52 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the package of a release holds that a node's own repositories offer: looked at, and not kept."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import shutil
+import tempfile
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def offered(wanted, packages):
+    # type: (staging.Wanted, Any) -> Dict[str, Any]
+    """Return what the repositories' package says of itself, in the form of fleet_package; sizes are bytes.
+
+    The package is fetched into a temporary folder of the system, which is removed again. Raises FleetError where the
+    repositories do not offer it, or it is not what it should be.
+    """
+    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    try:
+        path, _digest = staging.Repository(packages).fetch(wanted, folder)
+        record = staging.prove(path, wanted, packages)
+        return dict(
+            packages.describe(path),
+            source="repository",
+            name=record["name"],
+            version=_release.canonical(record["version"]),
+            package_version=record["version"],
+            arch=record["arch"],
+            sha256=record["sha256"],
+            size=record["size"],
+        )
+    except FleetError as error:
+        why = "The package {0} {1} for {2} cannot be had: {3}".format(
+            wanted.name, wanted.version, wanted.arch, str(error).rstrip(".")
+        )
+        remedy = packages.fresh + ", see that its sources hold the release, or give the package as a file"
+        raise FleetError(why, None, remedy, reason="package-repository", why=why)
+    finally:
+        shutil.rmtree(folder)

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What would keep rpm from installing a package here: asked of rpm itself, before anything is changed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+import shutil
+import tempfile
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+TEST = ["rpm", "-U", "--test", "--oldpackage", "--replacepkgs", "--nodigest", "--nosignature"]
+NEEDED = re.compile(r"^\s+(\S+)(?: (.+))? is needed by (\(installed\) )?(\S+)$")
+CONFLICT = re.compile(r"^\s+(\S+)(?: .+?)? conflicts with (\(installed\) )?(\S+)$")
+OTHER_NAMES = {"shadow-utils": "shadow"}
+"""What SUSE calls a package that the vendors' packages know by Red Hat's name."""
+
+
+def obstacles(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
+    """Return status, unmet, displaced and diverted of node_install_info. rpm diverts no files, and no package gives its own away."""
+    there = run(["rpm", "-q", package["name"]])
+    return {
+        "status": ", ".join(there.out.split()) if there.rc == 0 else "",
+        "unmet": unmet(package, run) + shared(package, run),
+        "displaced": [],
+        "diverted": [],
+    }
+
+
+def unmet(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    """Return each relation of the package that the node does not meet: an empty package with the same relations is shown to rpm."""
+    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    try:
+        path = os.path.join(folder, "question.rpm")
+        epoch, _colon, version = package["version"].rpartition(":")
+        version, _dash, release = version.rpartition("-")
+        header = dict(rpm_file.relation_tags(package["relations"]), NAME=package["name"], ARCH=package["arch"])
+        header.update(VERSION=version, RELEASE=release)
+        rpm_file.write(path, dict(header, EPOCH=[int(epoch)]) if epoch else header, [])
+        answer = run(TEST + [path])
+    finally:
+        shutil.rmtree(folder)
+    text = answer.out + answer.err
+    found = [one for one in map(problem, text.splitlines()) if one]
+    if answer.rc != 0 and not found:
+        found = [{"relation": "", "found": said(answer)}]
+    return [one for one in found if not _is_met(one["relation"].rpartition(" ")[2], package, run)]
+
+
+def problem(line):
+    # type: (str) -> Dict[str, str]
+    """Read what rpm says of a relation; an empty dict where the line is about none."""
+    needed, conflict = NEEDED.match(line), CONFLICT.match(line)
+    if needed:
+        wanted = " ".join(part for part in needed.groups()[:2] if part)
+        if needed.group(3):
+            return {"relation": "", "found": "{0} needs {1}, which the new release does not bring".format(needed.group(4), wanted)}
+        return {"relation": "depends on " + needed.group(1), "found": "no installed package provides " + wanted}
+    if conflict:
+        other = conflict.group(3 if conflict.group(2) else 1)
+        return {"relation": "conflicts with " + other, "found": "{0} is installed".format(other)}
+    return {}
+
+
+def _is_met(name, package, run):
+    # type: (str, Dict[str, Any], Callable[[List[str]], Any]) -> bool
+    """By a file that the package brings itself, or under another name."""
+    return name in package["files"] or (name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0)
+
+
+def shared(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
+    """Return the other packages that hold files of this one, which rpm does not overwrite."""
+    there = [path for path in package["files"] if os.path.isfile(path)]
+    names = set(run(["rpm", "-qf", "--qf", "%{NAME}\n"] + there).out.splitlines()) if there else set()
+    others = sorted(name for name in names if name != package["name"] and " " not in name)
+    held = [(name, sorted(set(run(["rpm", "-ql", name]).out.splitlines()) & set(there))) for name in others]
+    return [
+        {"relation": "conflicts with " + name, "found": "{0} has {1}".format(name, ", ".join(files[:3]))} for name, files in held if files
+    ]

@@ -1,0 +1,131 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""rpm packages: which version is installed, what a file holds, and installing it, an older one too.
+
+rpm itself does it, on every system alike: yum, dnf and zypper each refuse a file, an older release or a node without repositories in a way
+of their own.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import hashlib
+import io
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import RPM_VERSION
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
+    Fields,
+    Installed,
+    PackageManager,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import WritableRpmConffiles
+
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+# --oldpackage: the way back. --replacepkgs: an installation that was interrupted is done again.
+# --nodeps: node_install_info has asked before; here, a name that only some distributions know would keep the node from its old release.
+# --nodigest, --nosignature: the file was proved by its SHA-256, and new systems refuse the digests of old packages.
+INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps", "--nodigest", "--nosignature"]
+REGISTER = INSTALL + ["--justdb", "--noscripts", "--notriggers", "--replacefiles", "--ignoresize"]
+RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
+FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
+"""What rpm prints, with exit code 0, when a script after the installation failed."""
+
+
+class Rpm(PackageManager):
+    """The package manager of Red Hat's systems and of SUSE's."""
+
+    program = "rpm"
+
+    @staticmethod
+    def locked(text):
+        # type: (str) -> bool
+        """Recent releases wait by themselves."""
+        return "transaction lock" in text
+
+    def installed(self, name):
+        # type: (str) -> Installed
+        """Two versions on record are what a failed script of the old one leaves; the files are those of the new one."""
+        there = self._versions(name)
+        return Installed(there[-1] if there else "", len(there) < 2)
+
+    def conffiles(self, root=""):
+        # type: (str) -> WritableRpmConffiles
+        """Return rpm's records of configuration files."""
+        return WritableRpmConffiles(self._run, lambda path: self._change(REGISTER + [path], "register", [path]), root)
+
+    def fields(self, path):
+        # type: (str) -> Fields
+        about = rpm_file.read_about(path)
+        return Fields(about.name, about.version)
+
+    def changed_at(self, name):
+        # type: (str) -> float
+        """When the package was installed (epoch), 0.0 where it is not."""
+        told = self._ask("%{INSTALLTIME}\n", name)
+        return max([float(line) for line in told if line.isdigit()] or [0.0])
+
+    def brought(self, name, path):
+        # type: (str, str) -> bool
+        """Is a file as the installed package brought it, there or as a copy that its scripts made of another of its files?
+
+        Old packages note the MD5 of each file. A machine in FIPS mode knows none, and there every file counts as changed.
+        """
+        with io.open(path, "rb") as source:
+            content = source.read()
+        known = self._ask("[%{FILEDIGESTS}\n]", name)
+        try:
+            return hashlib.sha256(content).hexdigest() in known or hashlib.md5(content).hexdigest() in known
+        except ValueError:
+            return False
+
+    def starts_service(self, path):
+        # type: (str) -> bool
+        """Does its installation start or restart the service? The last script that runs is the old package's."""
+        about = rpm_file.read_about(path)
+        new = [about.header.get(tag, "") for tag in ("PRETRANS", "PREIN", "POSTIN", "POSTTRANS")]
+        old = self._ask("%{PREUN}\n%{POSTUN}\n", about.name)
+        return any(RESTART.search(line) for script in new for line in script.splitlines()) or any(map(RESTART.search, old))
+
+    def install(self, *paths):
+        # type: (*str) -> None
+        """Install the files."""
+        for path in paths:
+            self._forget_all_but_one(self.fields(path).name)
+        text = self._change(INSTALL + list(paths), "install", paths)
+        failed = FAILED_SCRIPT.search(text)
+        if failed:
+            raise self._failure("installed {0}, but {1}".format(" and ".join(paths), failed.group(0).strip()), text)
+
+    def remove(self, names):
+        # type: (List[str]) -> None
+        """Remove those of the packages that are there."""
+        there = [name for name in names if self._versions(name)]
+        if there:
+            self._change(["rpm", "-e"] + there, "remove", there)
+
+    def _forget_all_but_one(self, name):
+        # type: (str) -> None
+        """Of several versions on record, the last one has its files on disk. The others only stand in the way."""
+        others = ["{0}-{1}".format(name, version.rpartition(":")[2]) for version in self._versions(name)[:-1]]
+        if others:
+            self._change(["rpm", "-e", "--justdb", "--noscripts", "--nodeps"] + others, "forget", others)
+
+    def _versions(self, name):
+        # type: (str) -> List[str]
+        """Return the versions on record, in the order of their installation."""
+        rows = [line.split("\t") for line in self._ask("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name)]
+        return [row[1] for row in sorted(rows, key=lambda row: int(row[0]))]
+
+    def _ask(self, query, name):
+        # type: (str, str) -> List[str]
+        answer = self._run(["rpm", "-q", "--qf", query, name])
+        return answer.out.splitlines() if answer.rc == 0 else []

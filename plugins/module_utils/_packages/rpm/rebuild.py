@@ -1,0 +1,253 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""rpm packages as files: what they hold, where a node may have some, and how one is made anew from what is installed."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import fnmatch
+import glob
+import hashlib
+import io
+import os
+import shutil
+import stat
+import subprocess
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CACHES = ("/var/cache/dnf", "/var/cache/yum", "/var/cache/zypp/packages")
+NONE = "(none)"
+COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDOR", "LICENSE", "GROUP", "URL")
+"""What a package says of itself, and that is said again of the one made anew."""
+DOWNLOADS = (
+    # dnf with its plugins, yum with its own, zypper.
+    ["dnf", "-q", "download", "--destdir={folder}", "{package}"],
+    ["yumdownloader", "-q", "--destdir={folder}", "{package}"],
+    ["yum", "-q", "-y", "install", "--downloadonly", "--downloaddir={folder}", "{package}"],
+    ["zypper", "-q", "-n", "--pkg-cache-dir={folder}", "install", "--oldpackage", "--download-only", "{name}={version}"],
+)
+
+
+class Rpms(object):
+    """What rpm, and yum, dnf or zypper know of package files. root is put before the paths of installed files, for tests."""
+
+    ending = ".rpm"
+    fresh = "bring the node's lists up to date (yum makecache, or zypper refresh)"
+
+    def __init__(self, run=run_command, root="", caches=CACHES):
+        # type: (Callable[[List[str]], Any], str, Tuple[str, ...]) -> None
+        self.run = run
+        self.root = root
+        self.conffiles = RpmConffiles(run, root)
+        self._caches = caches
+        self.cache = " or ".join(caches)
+
+    # What a file holds
+
+    def fields(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return name, version and arch of a package."""
+        about = rpm_file.read_about(path)
+        return {"name": about.name, "version": about.version, "arch": about.arch}
+
+    def file_name(self, record):
+        # type: (Dict[str, Any]) -> str
+        """Return the usual name of a package file, which leaves the epoch out."""
+        return "{0}-{1}.{2}.rpm".format(record["name"], record["version"].rpartition(":")[2], record["arch"])
+
+    def members(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return the regular files of a package: path -> sha256. Of hard links, the last one brings the content."""
+        found = {}  # type: Dict[str, str]
+        linked = {}  # type: Dict[int, List[str]]
+        for entry in self._entries(path):
+            if not stat.S_ISREG(entry.mode):
+                continue
+            names = linked.setdefault(entry.inode, []) if entry.links > 1 else []
+            names.append(entry.path)
+            digest = hashlib.sha256()
+            for data in iter(lambda: entry.content.read(rpm_file.CHUNK), b""):  # noqa: B023 (read at once)
+                digest.update(data)
+            found.update(dict.fromkeys(names, digest.hexdigest()))
+        return found
+
+    def unpack(self, path, folder):
+        # type: (str, str) -> None
+        """Unpack a package's files below a folder, with root as their owner."""
+        for entry in self._entries(path):
+            target = folder + entry.path
+            above = target if stat.S_ISDIR(entry.mode) else os.path.dirname(target)
+            if not os.path.isdir(above):
+                os.makedirs(above)
+            if stat.S_ISLNK(entry.mode):
+                os.symlink(entry.content.read(), target)
+            elif stat.S_ISREG(entry.mode):
+                with io.open(target, "wb") as copy:
+                    shutil.copyfileobj(entry.content, copy)
+                os.chmod(target, stat.S_IMODE(entry.mode))
+
+    def describe(self, path):
+        # type: (str) -> Dict[str, Any]
+        """Return what a package says of itself beside its name: installed_size in bytes, relations, files, conffiles."""
+        about = rpm_file.read_about(path)
+        wanted = (entry for entry in self._entries(path) if entry.path in about.conffiles)
+        texts = {entry.path: entry.content.read().decode("utf-8", "replace") for entry in wanted}
+        return {"installed_size": about.installed_size, "relations": about.relations, "files": about.files, "conffiles": texts}
+
+    def _entries(self, path):
+        # type: (str) -> Iterator[rpm_file.Entry]
+        """Yield what is in a package. rpm2cpio unpacks whatever the node's rpm can."""
+        # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
+        process = subprocess.Popen(  # pylint: disable=ansible-bad-function
+            ["rpm2cpio", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
+        )
+        broken = ""
+        found = rpm_file.entries(process.stdout)
+        try:
+            entry = next(found, None)
+            while entry:
+                yield entry
+                entry = next(found, None)
+        except ValueError as error:
+            broken = str(error)
+        message = process.communicate()[1].decode("utf-8", "replace")
+        if process.returncode != 0 or broken:
+            raise FleetError("{0} cannot be read to its end: {1}".format(path, message.strip() or broken))
+
+    # Where a node may have some
+
+    def cached(self, name):
+        # type: (str) -> List[str]
+        """Return what yum, dnf or zypper keep of their downloads of a package, which as a rule is nothing."""
+        found = [os.path.join(folder, one) for top in self._caches for folder, _folders, files in os.walk(top) for one in files]
+        return sorted((path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True)
+
+    def offered(self, name):
+        # type: (str) -> List[str]
+        """Return the versions that the node's repositories offer, as the first tool that is there tells them."""
+        for argv in (
+            ["dnf", "-q", "repoquery", "--qf", "%{version}-%{release}\n", name],
+            ["repoquery", "-q", "--show-duplicates", "--qf", "%{version}-%{release}", name],
+            ["yum", "-q", "list", "available", "--showduplicates", name],
+            ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package", name],
+        ):
+            answer = self.run(argv)
+            if answer.rc != 127:
+                return versions(answer.out, name)
+        return []
+
+    def download(self, name, version, folder):
+        # type: (str, str, str) -> str
+        """Fetch a version that is offered, and return its path."""
+        why = "there is neither dnf nor yum nor zypper"
+        names = {"folder": folder, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
+        for argv in DOWNLOADS:
+            answer = self.run([word.format(**names) for word in argv])
+            found = [path for top in (folder, folder + "/*", folder + "/*/*") for path in glob.glob(os.path.join(top, name + "-*.rpm"))]
+            if answer.rc == 0 and len(found) == 1:
+                return found[0]
+            if answer.rc != 127:
+                why = "{0}: {1}".format(argv[0], (answer.err or answer.out).strip())
+        raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, why))
+
+    # Made anew
+
+    def installed(self, name):
+        # type: (str) -> Dict[str, Any]
+        """Return name, version and arch of a package that is installed as a whole."""
+        found = installed.rpm_package(name, self.run)
+        if not found or not found["installed"]:
+            raise FleetError("rpm calls it not installed")
+        return found
+
+    def files(self, name):
+        # type: (str) -> List[Tuple[str, str]]
+        """Return path in the package and path on disk of all that the package installed and that is there."""
+        listed = [(one.path, one.flags) for one in self._rows(name)]
+        missing = [(path, flags) for path, flags in listed if not os.path.lexists(self.root + path)]
+        lost = [path for path, flags in missing if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)]
+        if lost:
+            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
+        return [(path, self.root + path) for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
+
+    def build(self, name, files, folder):
+        # type: (str, List[Tuple[str, str]], str) -> str
+        """Pack the files of an installed package again, with its own scripts, and return the package's path in folder."""
+        sources, package = dict(files), os.path.join(folder, "package.rpm")
+        told = {tag: self._ask(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
+        header = {tag: value for tag, value in told.items() if value}  # type: Dict[str, Any]
+        epoch = self._ask(name, "%|EPOCH?{%{EPOCH}}|")
+        if epoch:
+            header["EPOCH"] = [int(epoch)]
+        for tag in [script + "PROG" for script in rpm_file.SCRIPTS]:
+            programs = [row[0] for row in self._table(name, tag)]
+            if programs:
+                header[tag] = programs if len(programs) > 1 else programs[0]
+        for _field, tag in rpm_file.RELATIONS:
+            rows = [row for row in self._table(name, tag + "NAME", tag + "FLAGS", tag + "VERSION") if not row[0].startswith("rpmlib(")]
+            if rows:
+                names, flags, values = zip(*rows)
+                header.update({tag + "NAME": list(names), tag + "FLAGS": [int(one) for one in flags], tag + "VERSION": list(values)})
+        try:
+            rpm_file.write(package, header, list(self._to_pack(name, sources)))
+        except ValueError as error:
+            raise FleetError("the package could not be made anew: {0}".format(error))
+        return package
+
+    def _to_pack(self, name, sources):
+        # type: (str, Dict[str, str]) -> Iterator[rpm_file.File]
+        """Yield the files to pack. A substitute must not overwrite the user's file, and rpm erases a ghost file that is left out."""
+        for one in self._rows(name):
+            location = self.root + one.path
+            exists = os.path.lexists(location)
+            if sources.get(one.path, location) != location:
+                yield one._replace(source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK))
+            elif one.path in sources or (exists and one.flags & rpm_file.GHOST):
+                yield one._replace(source=location)
+
+    def _rows(self, name):
+        # type: (str) -> List[rpm_file.File]
+        """Return the files of an installed package as rpm has them."""
+        tags = ("FILENAMES", "FILEFLAGS", "FILEVERIFYFLAGS", "FILEUSERNAME", "FILEGROUPNAME", "FILELANGS")
+        rows = self._table(name, *tags)
+        return [rpm_file.File(row[0], "", int(row[1]), int(row[2]), row[3], row[4], row[5]) for row in rows]
+
+    def _table(self, name, *tags):
+        # type: (str, *str) -> List[List[str]]
+        """Return some lists of a header, side by side."""
+        query = "[{0}\n]".format("\t".join("%{" + tag + "}" for tag in tags))
+        rows = [line.split("\t") for line in self._ask(name, query).splitlines()]
+        return [["" if cell == NONE else cell for cell in row] for row in rows if row[0] not in ("", NONE)]
+
+    def _ask(self, name, query):
+        # type: (str, str) -> str
+        return self.run(["rpm", "-q", "--qf", query, name]).out
+
+
+def versions(text, name):
+    # type: (str, str) -> List[str]
+    """Read the versions out of what dnf, yum or zypper list: alone in a line, behind name.arch, or between bars."""
+    found = []  # type: List[str]
+    for line in text.splitlines():
+        cells = [cell.strip() for cell in line.split("|")] if "|" in line else line.split()
+        if len(cells) == 1 and cells[0][0].isdigit():
+            found.append(cells[0])
+        elif len(cells) > 3 and cells[1] == name:
+            found.append(cells[3])
+        elif cells and cells[0].rpartition(".")[0] == name:
+            found.append(cells[1])
+    return [version.rpartition(":")[2] for version in found]

@@ -1,0 +1,330 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Package files that are kept ready on a node: found, downloaded, or remade from what is installed, and proved.
+
+packages, a parameter of most functions, is what knows the node's kind of them: Debs or Rpms.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import glob
+import io
+import json
+import os
+import re
+import shutil
+import tempfile
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
+
+try:
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
+"""version: upstream (1.3.9), the number of a release or a package's (1.3.9-1); sha256: of a package that somebody published, or None."""
+
+TEMPORARY = ".package-"
+KEEPS_EDITS = "keeps_edits"
+"""Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
+FOR_ALL = ("all", "noarch")
+"""What packages say that fit every architecture."""
+
+
+def wanted_here(name, version, arch=None, digest=None, run=run_command):
+    # type: (str, str, Optional[str], Optional[str], Callable[[List[str]], Any]) -> Tuple[Any, Wanted]
+    """Return what knows the node's kind of packages, and the wanted one: for this node, unless arch is given."""
+    found = installed.package(name, run)
+    if found["manager"] == "rpm":
+        return Rpms(run), Wanted(name, version, arch or found["arch"], digest)
+    return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest)
+
+
+def unpack(path, folder):
+    # type: (str, str) -> None
+    """Unpack a package's files into a folder, in place of what a run that was killed may have left there."""
+    shutil.rmtree(folder, ignore_errors=True)
+    os.mkdir(folder, 0o700)
+    packages = Rpms() if path.endswith(Rpms.ending) else Debs()
+    packages.unpack(path, folder)
+
+
+def obtain(sources, wanted, dest, packages, check_mode=False):
+    # type: (List[Any], Wanted, str, Any, bool) -> Dict[str, Any]
+    """Return the package kept in dest, taken from the first source that has it if it is not there already.
+
+    Raises FleetError (reason no-rollback-package, tried: source -> why not) where none has it.
+    """
+    kept = existing(dest, wanted)
+    if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
+        return dict(kept, changed=False)
+    if kept:  # rebuilt by an earlier version: rebuild it while that is still possible
+        sources = [source for source in sources if source.result == Installed.result]
+    tried = collections.OrderedDict()  # type: Dict[str, str]
+    for source in sources:
+        try:
+            record = source.look(wanted, dest) if check_mode else take(source, wanted, dest, packages)
+        except FleetError as error:
+            tried[source.name] = str(error)
+        else:
+            return dict(record, changed=True)
+    if kept:
+        return dict(kept, changed=False)
+    raise FleetError(
+        "The package {0} {1} for {2} cannot be had. {3}".format(
+            wanted.name, wanted.version, wanted.arch, " ".join("{0}: {1}".format(*one) for one in tried.items())
+        ),
+        "one of these sources to have it",
+        "put the package file on the node and name it (path and sha256), then run again",
+        reason="no-rollback-package",
+        tried=tried,
+    )
+
+
+def _swap_is_unfinished(dest):
+    # type: (str) -> bool
+    """An unfinished swap has recorded the digests of the staged packages, so they must not be replaced."""
+    swap = run_state.swap(os.path.dirname(os.path.normpath(dest)))
+    return swap is not None and swap["outcome"] not in ("swapped", "restored")
+
+
+def existing(dest, wanted):
+    # type: (str, Wanted) -> Optional[Dict[str, Any]]
+    """Return what an earlier run left in dest if it is the wanted package and still whole."""
+    for note in sorted(glob.glob(os.path.join(dest, "*.deb.json")) + glob.glob(os.path.join(dest, "*.rpm.json"))):
+        record = _read_note(note)
+        path = note[: -len(".json")]
+        published = record and (wanted.sha256 in (None, record["sha256"]) or record["source"] == "rebuilt")
+        if published and matches(record, wanted) and os.path.isfile(path) and sha256(path) == record["sha256"]:
+            return dict(record, path=path)
+    return None
+
+
+def take(source, wanted, dest, packages):
+    # type: (Any, Wanted, str, Any) -> Dict[str, Any]
+    """Bring the package into dest, prove it there, give it its name and note its digest beside it."""
+    source.look(wanted, dest)
+    lock.private_dir(dest)
+    for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # by a run that was killed
+        shutil.rmtree(left)
+    folder = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
+    try:
+        brought, digest = source.fetch(wanted, folder)
+        record = dict(prove(brought, wanted._replace(sha256=digest), packages), source=source.result)
+        path = os.path.join(dest, packages.file_name(record))
+        _write_note(os.path.join(folder, "note"), dict(record, **{KEEPS_EDITS: True}))
+        os.rename(brought, path)
+        os.rename(os.path.join(folder, "note"), path + ".json")
+    finally:
+        shutil.rmtree(folder)
+    return dict(record, path=path)
+
+
+# Proof
+
+
+def prove(path, wanted, packages):
+    # type: (str, Wanted, Any) -> Dict[str, Any]
+    """Return sha256, size, name, version and arch of a package file that is the wanted one and can be read to its end.
+
+    One with the wanted digest can: somebody has read it.
+    """
+    record = dict(packages.fields(path), sha256=sha256(path), size=os.path.getsize(path))
+    if not matches(record, wanted):
+        raise FleetError(
+            "{0} is {1} {2} for {3}".format(path, record["name"], record["version"], record["arch"]),
+            "{0} {1} for {2}".format(wanted.name, wanted.version, wanted.arch),
+        )
+    if record["sha256"] != wanted.sha256:
+        packages.members(path)
+    return record
+
+
+def demand_digest(path, expected):
+    # type: (str, Optional[str]) -> None
+    """Raise FleetError where a file is not the one that was published; expected is None where that is not known."""
+    found = sha256(path)
+    if expected and found != expected:
+        raise FleetError("{0} has the sha256 {1}".format(path, found), expected, "get the file again")
+
+
+def matches(record, wanted):
+    # type: (Dict[str, Any], Wanted) -> bool
+    """Is a package, with name, version and arch, the one that is wanted?"""
+    version = record["version"]
+    return (
+        record["name"] == wanted.name
+        and wanted.version in (version, re.sub(r"^\d+:", "", version), _release.canonical(version), _release.number(version))
+        and record["arch"] in (wanted.arch,) + FOR_ALL
+    )
+
+
+def _read_note(path):
+    # type: (str) -> Dict[str, Any]
+    """Return the note beside a package, or an empty dict where a power cut left none that can be read."""
+    try:
+        with io.open(path, encoding="utf-8") as stream:
+            return json.load(stream)
+    except ValueError:
+        return {}
+
+
+def _write_note(path, record):
+    # type: (str, Dict[str, Any]) -> None
+    with io.open(path, "w", encoding="utf-8") as stream:
+        stream.write(u"" + json.dumps(record, indent=1, sort_keys=True))
+    os.chmod(path, 0o644)
+
+
+# Sources. look(wanted, dest) only reads, and raises FleetError with the reason where the package cannot be had;
+# fetch(wanted, folder) returns the path of the package in folder, and its digest where that vouches for the content, else None. result is
+# what the module calls the source.
+
+
+class File(object):
+    """A package file that is on the node already."""
+
+    name = result = "file"
+
+    def __init__(self, path, packages):
+        # type: (Optional[str], Any) -> None
+        self.path = path
+        self.packages = packages
+
+    def look(self, wanted, dest):
+        # type: (Wanted, str) -> Dict[str, Any]
+        if not self.path or not os.path.isfile(self.path):
+            raise FleetError("there is no file {0}".format(self.path or "named (path)"))
+        demand_digest(self.path, wanted.sha256)
+        record = prove(self.path, wanted, self.packages)
+        require_room(dest, 0 if self._lies_in(dest) else record["size"])
+        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+
+    def fetch(self, wanted, folder):
+        # type: (Wanted, str) -> Tuple[str, Optional[str]]
+        copy = os.path.join(folder, "package" + self.packages.ending)
+        bring = os.link if self._lies_in(os.path.dirname(folder)) else shutil.copyfile
+        bring(os.path.realpath(str(self.path)), copy)
+        demand_digest(copy, wanted.sha256)
+        return copy, wanted.sha256
+
+    def _lies_in(self, dest):
+        # type: (str) -> bool
+        """Is it in dest already? Then it takes no further room."""
+        return os.path.dirname(os.path.realpath(str(self.path))) == os.path.realpath(dest)
+
+
+class Cache(File):
+    """What the package manager keeps of its downloads."""
+
+    name = result = "cache"
+
+    def __init__(self, packages):
+        # type: (Any) -> None
+        super(Cache, self).__init__(None, packages)
+
+    def look(self, wanted, dest):
+        # type: (Wanted, str) -> Dict[str, Any]
+        why = FleetError("no {0} {1} in {2}".format(wanted.name, wanted.version, self.packages.cache))
+        for path in self.packages.cached(wanted.name):
+            self.path = path
+            try:
+                return super(Cache, self).look(wanted, dest)
+            except FleetError as error:
+                why = error
+        raise why
+
+
+class Repository(object):
+    """The repositories that the node itself is set up to use."""
+
+    name = result = "repository"
+
+    def __init__(self, packages):
+        # type: (Any) -> None
+        self.packages = packages
+
+    def look(self, wanted, dest):
+        # type: (Wanted, str) -> Dict[str, Any]
+        version = self._offered(wanted)
+        record = {"name": wanted.name, "version": version, "arch": wanted.arch, "sha256": wanted.sha256, "size": None}
+        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+
+    def fetch(self, wanted, folder):
+        # type: (Wanted, str) -> Tuple[str, Optional[str]]
+        path = self.packages.download(wanted.name, self._offered(wanted), folder)
+        demand_digest(path, wanted.sha256)
+        return path, wanted.sha256
+
+    def _offered(self, wanted):
+        # type: (Wanted) -> str
+        versions = self.packages.offered(wanted.name)
+        for version in versions:
+            if matches({"name": wanted.name, "version": version, "arch": wanted.arch}, wanted):
+                return version
+        raise FleetError("the node's repositories offer {0}".format(", ".join(versions) or "no version of it"))
+
+
+class Installed(object):
+    """The installed files themselves, packed again; edited and deleted configuration files get substitutes."""
+
+    name = "installed"
+    result = "rebuilt"
+
+    def __init__(self, packages):
+        # type: (Any) -> None
+        self.packages = packages
+
+    def look(self, wanted, dest):
+        # type: (Wanted, str) -> Dict[str, Any]
+        found = self.packages.installed(wanted.name)
+        if not matches(found, wanted):
+            raise FleetError("{0} for {1} is installed".format(found["version"], found["arch"]))
+        require_room(dest, 2 * size_of([source for _path, source in self.packages.files(wanted.name)]))
+        record = {"name": wanted.name, "version": found["version"], "arch": found["arch"], "sha256": None, "size": None}
+        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+
+    def fetch(self, wanted, folder):
+        # type: (Wanted, str) -> Tuple[str, Optional[str]]
+        sources = collections.OrderedDict(self.packages.files(wanted.name))
+        sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(folder), folder))
+        files = list(sources.items())
+        package = self.packages.build(wanted.name, files, folder)
+        compare(self.packages.members(package), files)
+        return package, sha256(package)
+
+
+def compare(packed, files):
+    # type: (Dict[str, str], List[Tuple[str, str]]) -> None
+    """Raise FleetError unless the package holds every installed file, the program among them, byte for byte."""
+    regular = {path: source for path, source in files if os.path.isfile(source) and not os.path.islink(source)}
+    wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if sha256(regular[path]) != packed[path]]
+    if wrong:
+        raise FleetError("the package made anew differs from what is installed: {0}".format(", ".join(sorted(wrong)[:5])))
+
+
+def size_of(paths):
+    # type: (List[str]) -> int
+    """Return the bytes of the regular files among paths."""
+    return sum(os.path.getsize(path) for path in paths if os.path.isfile(path) and not os.path.islink(path))
+
+
+def require_room(dest, needed):
+    # type: (str, int) -> None
+    """Raise FleetError where the file system of dest has less than needed bytes free."""
+    free = run_state.disk(dest)["free"]
+    if free < needed:
+        raise FleetError("{0} bytes are free for {1}".format(free, dest), "{0} bytes".format(needed), "make room there")

@@ -1,0 +1,291 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""One node as one swap sees it: what is there, whether that is what is wanted, and starting the service until it answers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import os
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, move_aside
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, wanted_properties
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.service_state import Footing
+
+try:
+    from typing import Any, Callable, List, Optional, Sequence  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Request  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CLOCK_SLACK = 0.05
+"""Seconds: a process's start is known by the clock tick, a file's change by the kernel's timer."""
+
+SELINUX = ["/sys/fs/selinux/enforce", "/selinux/enforce"]
+"""One of them is there where it is on; the second one on CentOS 6."""
+
+WATCH_PAUSE = 0.4
+EXIT_LIMIT = 60.0
+"""Seconds after its first answer in which the service manager has to have seen that the service is up."""
+
+STAY = 1.0
+"""Seconds after that in which it must not end."""
+
+
+class Site(object):
+    """What both directions need of the node and of the copies. data: what the product has to do to its data, in that order."""
+
+    def __init__(self, request, node, copies, data, snapshots=NO_SNAPSHOTS, hooks=None):
+        # type: (Request, Node, Copies, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
+        self.request = request
+        self.node = node
+        self.copies = copies
+        self.footing = Footing(request, node, copies)
+        self.conffiles = ConffileGuard(node.packages, copies.folder)
+        self.data = data
+        self.hooks = hooks or Hooks()
+        self.snapshots = snapshots
+
+    def package_name(self):
+        # type: () -> str
+        known = [package.name for package in (self.request.package, self.request.rollback_package) if package]
+        return known[0] if known else self.copies.before().get("package", {}).get("name", "")
+
+    def old_version(self):
+        # type: () -> str
+        """The package version of the old release, "" where nobody knows it."""
+        kept = self.copies.before().get("package", {}).get("version", "")
+        return kept or (self.request.rollback_package.version if self.request.rollback_package else "")
+
+    def installed(self):
+        # type: () -> Installed
+        return self.node.packages.installed(self.package_name())
+
+    def displaced(self):
+        # type: () -> List[Package]
+        """The packages that go for the new release, as they were noted before any change."""
+        return [Package(**value) for value in self.copies.before().get("displaced", [])]
+
+    def package_names(self):
+        # type: () -> List[str]
+        """Return the names of the product's package and of the displaced ones."""
+        return [self.package_name()] + [one.name for one in self.displaced() or self.request.displaced]
+
+    def missing(self):
+        # type: () -> List[Package]
+        """Those of them that are not there, or not whole."""
+        return [one for one in self.displaced() if self.node.packages.installed(one.name) != Installed(one.version, True)]
+
+    def install(self, paths):
+        # type: (List[str]) -> None
+        """Install packages while the service runs, or not: one that would restart it by itself would do so on the other release's files."""
+        restarts = any(self.node.packages.starts_service(path) for path in paths)
+        if restarts:
+            self.node.service.hold()
+        try:
+            self.node.packages.install(*paths)
+        finally:
+            if restarts:
+                self.node.service.release()
+
+    def look(self):
+        # type: () -> Look
+        state = self.node.service.state()
+        placed = all(self.is_placed(spec) for spec in self.request.files)
+        return Look(self.installed(), placed, state, self.process(state), self.node.probe.ask(), self.node.old_probe.ask())
+
+    def process(self, state):
+        # type: (State) -> Any
+        """The process that listens; while none does (shards are loaded first), the main one of the service."""
+        listening = self.node.processes.serving(self.node.probe.port)
+        return listening or (self.node.processes.process(state.pid) if state.pid else None)
+
+    def is_placed(self, spec):
+        # type: (FileSpec) -> bool
+        if not os.path.isfile(spec.dest) or not os.path.isfile(spec.src):
+            return False
+        now = tools.properties(spec.dest)
+        former = self.copies.former(spec.dest) if self.copies.before() else now
+        return now == dict(wanted_properties(spec, former), sha256=tools.digest_of(spec.src))
+
+    def is_swapped(self, look, trusted):
+        # type: (Look, bool) -> bool
+        """Is all as wanted? trusted: a finished swap said so, and only needs to be looked at again."""
+        there = look.installed == Installed(self.request.package.version, True) and look.placed
+        serves = look.state.running and self.node.probe.passes(look.answer) and not self.has_unfinished_data()
+        return there and serves and (trusted or self.runs_new(look))
+
+    def runs_new(self, look):
+        # type: (Look) -> bool
+        """Was the process started from the program on disk, after the last change to package and files?"""
+        other = look.answer.version and not self.node.probe.passes(look.answer)
+        return not other and look.process is not None and not look.process.replaced and self._started_last(look)
+
+    def is_restored(self, look, trusted):
+        # type: (Look, bool) -> bool
+        there = look.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
+        serves = look.state.running and self.node.old_probe.passes(look.old_answer) and not self.copies.kept_is_broken()
+        complete = not self.missing() and not self.conffiles.is_pending()
+        return there and serves and complete and (trusted or self.is_untouched(look) or self._started_last(look))
+
+    def has_unfinished_data(self):
+        # type: () -> bool
+        return any(change.is_unfinished() for change in self.data)
+
+    def has_new_data(self):
+        # type: () -> bool
+        return any(change.is_to_be_undone() for change in self.data)
+
+    def _is_as_new(self):
+        # type: () -> bool
+        """Is there still data in a form that a way back has to undo?"""
+        return self.copies.started() or self.has_new_data()
+
+    def is_untouched(self, look):
+        # type: (Look) -> bool
+        """Does the process from before any change still serve?"""
+        taken = self.copies.before().get("taken")
+        older = look.process is not None and (taken is None or look.process.started < taken)
+        return older and self.node.old_probe.passes(look.old_answer)
+
+    def _started_last(self, look):
+        # type: (Look) -> bool
+        return look.process is not None and look.process.started + CLOCK_SLACK >= self._changed_at()
+
+    def _changed_at(self):
+        # type: () -> float
+        """The time of the latest change to the package or a file; a rename counts, hence ctime."""
+        dests = {spec.dest for spec in self.request.files} | {entry["dest"] for entry in self.copies.before().get("files", [])}
+        changes = [os.stat(dest).st_ctime for dest in dests if os.path.exists(dest)]
+        return max(changes + [self.node.packages.changed_at(self.package_name())])
+
+    def set_aside(self):
+        # type: () -> List[str]
+        """Move away what the new release added to the data and the old one would misread; where it is now."""
+        found = [(os.path.join(_literal(local(one["folder"])), one["pattern"]), local(one["folder"])) for one in self.request.left_by_new]
+        return [move_aside(path, folder) for pattern, folder in found for path in sorted(glob.glob(pattern))]
+
+    def prepare_snapshot(self):
+        # type: () -> bool
+        """Once the service is down, as after some package scripts, preparing would only add to the downtime."""
+        if self.snapshots is NO_SNAPSHOTS or not self.node.service.state().running:
+            return False
+        self.snapshots.prepare()
+        return True
+
+    def stop(self):
+        # type: () -> None
+        """Stop the service, and do not believe it: what goes on to serve would meet the new release's files."""
+        before = self.process(self.node.service.state())
+        self.node.service.stop()
+        if before is None or not self.node.processes.alive(before):
+            return
+        self.node.service.stop_by_script()
+        if self.node.processes.alive(before):
+            raise FleetError(
+                "the service {0} was stopped, and its process {1} is still there".format(self.node.service.name, before.pid),
+                "no process of the old release",
+                "end it by hand, for it was not started by this service; then call again",
+            )
+
+    def start(self):
+        # type: () -> Starting
+        """Where SELinux is on, what came from the state folder needs the label of its new place, or the service may not read it."""
+        if any(map(os.path.exists, SELINUX)):
+            self.node.run_command(["restorecon", "-R"] + [spec.dest for spec in self.request.files] + self.request.keep)
+        self.snapshots.take()
+        return Starting(self.node, self.node.service.start())
+
+
+def _literal(path):
+    # type: (str) -> str
+    """A path as glob wants it. Python 2.7 has no glob.escape."""
+    return re.sub(r"([*?[])", r"[\1]", path)
+
+
+class Starting(object):
+    """A service between its start and its first answer. job: the launched start, None where the service ran already."""
+
+    def __init__(self, node, job):
+        # type: (Node, Any) -> None
+        self._node = node
+        self._job = job
+        self._since = node.now()
+        self._begun = node.clock()
+        self._took = 0.0
+        self._position = node.log.position()
+        self._next = node.clock() + WATCH_PAUSE
+        self._states = []  # type: List[State]
+        self._exited = False
+
+    def wait(self, probe, answered):
+        # type: (Probe, Callable[[], None]) -> None
+        """Until probe passes; calls answered() at that moment."""
+        try:
+            wait_ready(probe, self._node.clock, self._node.sleep, self._failing)
+        except FleetError as error:
+            raise FleetError(str(error).rstrip("."), log_tail=self._last_lines())
+        self._took = self._node.clock() - self._begun
+        answered()
+
+    def stay(self):
+        # type: () -> str
+        """An answer is not all: the service manager has to agree that the service is up, whatever the type of its unit, and it has to
+        stay so. What systemd takes for failed or still starting, it ends or starts anew some time later.
+
+        The drop-in that gives later starts more time, "" where they need none.
+        """
+        if self._job is not None:
+            self._node.finish(self._job, EXIT_LIMIT)
+        first = self._node.service.state()
+        self._node.sleep(STAY)
+        last = self._node.service.state()
+        reason = "its start has not ended for the service manager" if last.starting else failure([first, last])
+        if reason or first.pid != last.pid:
+            raise FleetError(
+                "the server answered, but {0}".format(reason or "the service was started anew at once"), log_tail=self._last_lines()
+            )
+        return str(self._node.service.end_patience(self._took))
+
+    def _failing(self):
+        # type: () -> str
+        """Asked every 10 ms; programs that answer it are started more rarely, to leave the processor to the service.
+
+        While the start has not ended, "failed" may be what the stop left behind; if the start fails, its exit code says so.
+        """
+        if self._node.clock() < self._next:
+            return ""
+        self._next = self._node.clock() + WATCH_PAUSE
+        code = 0 if self._job is None else self._job.poll()
+        if code:
+            return "starting the service failed (exit code {0})".format(code)
+        state = self._node.service.state()
+        # Seen twice, because a daemon may write its PID file again after it forks.
+        seen, self._exited = self._exited, state.starting and self._node.service.daemon_exited(self._since)
+        if seen and self._exited:
+            self._node.service.stop()  # its start script would wait forever, and block the next start
+            return "the server process exited during startup"
+        self._states.append(state if code == 0 else state._replace(running=True, failed=False))
+        return failure(self._states)
+
+    def _last_lines(self):
+        # type: () -> List[str]
+        return native(self._node.service.last_lines(self._since)) or self._node.log.tail(self._position)

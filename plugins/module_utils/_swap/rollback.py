@@ -1,0 +1,221 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The way back to the old release, from what was kept; only what is not as before is touched."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import functools
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_outage
+
+try:
+    from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+STOPPED_ORDER = ("stop", "files", "data", "keep", "install", "service", "reload", "left", "start")
+SERVING_ORDER = ("files", "install", "service", "reload", "stop", "data", "keep", "left", "start")
+
+
+class Back(object):
+    """A new release that serves goes on until the old package is installed; one that does not is stopped first.
+
+    look: the node before the way back begins. watched: this very process started the new release and saw it fail all the time.
+
+    Only a watched failure proves that the new release never served. In all other cases it may have acknowledged writes, so what
+    it left is kept and the old release is tried on it first.
+    """
+
+    def __init__(self, site, journal, look, watched):
+        # type: (Site, Journal, Look, bool) -> None
+        self.site = site
+        self.journal = journal
+        self.request = site.request
+        self.node = site.node
+        self.copies = site.copies
+        self.untouched = site.is_untouched(look)
+        self.old = site.old_version() or look.installed.version
+        self.install_due = look.installed != Installed(self.old, True)
+        self.serves_now = look.state.running and not self.untouched and site.node.probe.passes(look.answer)
+        if self.serves_now:
+            journal.attempt(self.copies.mark_served)
+        self.never_served = watched and not self.serves_now and not self.copies.served()
+        self.starting = None  # type: Optional[Starting]
+
+    def run(self):
+        # type: () -> None
+        self._refuse_impossible()
+        self.journal.attempt(self.copies.seal_kept)
+        if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
+            self.journal.attempt(self.copies.mark_started)
+        self.site.snapshots.begin_rollback(self.journal.note)
+        if self.serves_now:
+            self.site.prepare_snapshot()
+        for name in SERVING_ORDER if self.serves_now and not self.request.stop_first else STOPPED_ORDER:
+            if name == "data":
+                for change in self.site.data:
+                    self.journal.step("undo_" + change.step, functools.partial(self.data, change))
+            else:
+                self.journal.step("undo_" + name, getattr(self, name))
+        try:
+            self.journal.step("undo_ready", self.ready)
+        except FleetError as error:
+            if self.untouched:
+                self._start_after_all()
+            elif self._copy_may_help():
+                self._second_try(str(error))
+            else:
+                raise
+        self.journal.step("undo_stay", self.stay)
+
+    def _refuse_impossible(self):
+        # type: () -> None
+        if self.install_due and not self.request.rollback_package:
+            raise FleetError(
+                "the package of the old release ({0} {1}) is needed (rollback_package)".format(self.site.package_name(), self.old),
+            )
+
+    def stop(self):
+        # type: () -> Optional[bool]
+        if self.untouched:
+            return False
+        self.site.prepare_snapshot()
+        self.journal.went_down()
+        self.site.stop()
+        return True
+
+    def files(self):
+        # type: () -> Optional[bool]
+        return bool(self.copies.before()) and self.copies.put_files_back()
+
+    def data(self, change):
+        # type: (DataChange) -> Optional[bool]
+        return not self.untouched and change.undo(self.journal.note)
+
+    def keep(self):
+        # type: () -> Optional[bool]
+        never_served = self.never_served and self.copies.kept_differs()
+        unreadable = self._is_changed_for_good() or any(change.needs_copy() for change in self.site.data)
+        if self.untouched or not (self.copies.kept_is_broken() or never_served or unreadable):
+            return False
+        self._put_kept_back()
+        return True
+
+    def _is_changed_for_good(self):
+        # type: () -> bool
+        """The copy is put back before the old package returns: once that is there, the data is the old release's."""
+        return self.copies.renames() and self.install_due and self.copies.kept_differs()
+
+    def _put_kept_back(self):
+        # type: () -> None
+        aside = self.copies.put_kept_back()
+        self.journal.note("what the new release left in the kept paths was moved to {0}, and their copy put back".format(aside))
+
+    def install(self):
+        # type: () -> Optional[bool]
+        paths = [self.request.rollback_package.path] if self.install_due else []
+        paths += [one.path for one in self.site.missing()]
+        if paths:
+            self._guard_conffiles(self.site.conffiles.begin)
+            with watch_outage(self.node, self.site.process(self.node.service.state()), self.journal):
+                self.site.install(paths)
+        self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
+        return self.copies.tidy() or bool(paths)
+
+    def _guard_conffiles(self, action):
+        # type: (Callable[[List[str]], None]) -> None
+        """A full disk or a locked package database must not keep the old version from starting."""
+        try:
+            action(self.site.package_names())
+        except (FleetError, EnvironmentError) as error:
+            self.journal.note("could not restore which configuration files are edited; check them before an update: {0}".format(error))
+
+    def service(self):
+        # type: () -> Optional[bool]
+        changed = self.site.footing.put_right(back=True)
+        return self.site.hooks.restore_service(restarts=not self.untouched) or bool(changed)
+
+    def reload(self):
+        # type: () -> Optional[bool]
+        if self.request.stop_first:  # a killed installation may have left it held
+            self.node.service.release()
+        self.node.service.be_patient(self.node.old_probe.timeout)
+        self.node.service.reload()
+        return True
+
+    def left(self):
+        # type: () -> Optional[bool]
+        """The new release may have run for a moment only, and added to the data all the same."""
+        if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.site.data):
+            return False
+        moved = self.site.set_aside()
+        if moved:
+            more = " and {0} more".format(len(moved) - 5) if len(moved) > 5 else ""
+            self.journal.note("what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more))
+        return self.site.hooks.downgrade_data(self.journal.note) or bool(moved)
+
+    def start(self):
+        # type: () -> Optional[bool]
+        if self.untouched:
+            return False
+        self.starting = self.site.start()
+        return True
+
+    def ready(self):
+        # type: () -> None
+        (self.starting or Starting(self.node, None)).wait(self.node.old_probe, self._serves_again)
+
+    def _serves_again(self):
+        # type: () -> None
+        self.journal.came_up()
+        self.journal.attempt(self.copies.forget_start)
+
+    def stay(self):
+        # type: () -> None
+        drop_in = self.starting.stay() if self.starting else self.node.service.end_patience(0.0)
+        if drop_in:
+            self.journal.note("the start took long: {0} gives later ones more time than the unit did".format(drop_in))
+
+    def _start_after_all(self):
+        # type: () -> None
+        """The old process ended after all, for example by a stop that a killed run had ordered."""
+        self.untouched = False
+        self.journal.step("undo_start", self.start)
+        self.journal.step("undo_ready", self.ready)
+
+    def _copy_may_help(self):
+        # type: () -> bool
+        return self.copies.has_kept() and self.copies.kept_differs()
+
+    def _second_try(self, problem):
+        # type: (str) -> None
+        """The old release does not come up on what the new one left: try the copy from before."""
+        self.journal.note("the old release did not come up on what the new one left: {0}".format(problem))
+        for name in ("stop", "put_kept_back", "reload", "start", "ready"):
+            self.journal.step("undo_" + name.replace("put_kept_back", "keep"), getattr(self, name, self._put_kept_back))
+
+
+def standing(site):
+    # type: (Site) -> str
+    """Where the node stands, where the copies are and what to do: for an error that a person has to take up."""
+    installed = site.installed()
+    parts = [
+        "{0} {1}{2} is installed".format(site.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"),
+        "the service {0} is {1}running".format(site.node.service.name, "" if site.node.service.state().running else "not "),
+        "the files are {0}as before".format("" if site.copies.files_as_before() else "not "),
+        "the copies are in {0}".format(site.copies.folder),
+    ]
+    return "Now {0}. What to do: remove the cause, then call again with state=swapped or state=restored".format(", ".join(parts))

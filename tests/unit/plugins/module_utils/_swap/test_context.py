@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
+
+FAILED = State(False, True, False, 0, False)
+UP = State(True, False, False, 7, False)
+
+
+class Slow(object):
+    """A node whose service answers at the moment `up`, and whose service manager ends the start at `ended` with this exit code.
+
+    Until then the service is what its stop left behind: systemd had to kill it.
+    """
+
+    version = "1.4.3"
+    url = "http://127.0.0.1:8086/ping"
+    timeout = 60.0
+
+    def __init__(self, up, ended, code=0):
+        self.up, self.ended, self.code = up, ended, code
+        self.time = 0.0
+        self.service = self.log = self
+
+    def now(self):
+        return self.time
+
+    clock = now
+
+    def sleep(self, seconds):
+        self.time += seconds
+
+    def poll(self):
+        return self.code if self.time >= self.ended else None
+
+    def state(self):
+        return UP if self.time >= self.ended and self.code == 0 and self.up < self.timeout else FAILED
+
+    def ask(self):
+        return Answer(204, "1.4.3", "") if self.time >= self.up else Answer(0, "", "refused")
+
+    def passes(self, answer):
+        return answer.status == 204
+
+    def position(self):
+        return 0
+
+    def last_lines(self, _since):
+        return ["its log"]
+
+
+def test_what_a_kill_left_failed_is_no_failure_of_the_start():
+    node, answered = Slow(up=5.0, ended=3.0), []
+    Starting(node, node).wait(node, lambda: answered.append(node.time))
+    assert len(answered) == 1
+
+
+@pytest.mark.parametrize("code,words", [(1, "starting the service failed (exit code 1)"), (0, "the service failed")])
+def test_a_start_that_fails_is_told_when_it_has_ended(code, words):
+    node = Slow(up=1000.0, ended=3.0, code=code)
+    with pytest.raises(FleetError) as caught:
+        Starting(node, node).wait(node, lambda: None)
+    assert words in str(caught.value) and 3.0 <= node.time < 5.0
