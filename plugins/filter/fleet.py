@@ -67,6 +67,7 @@ FUNCTIONS = {
         "way_back",
         "without",
     ),
+    "_inputs.values": ("as_dict", "as_list", "package_source"),
     "_node.checks": ("speaking_against",),
     "_node.installation": ("of_conffiles", "of_installation"),
     "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),

@@ -14,52 +14,58 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads a package file from end to end, so that one that is damaged, cut off or not a package at all is found before any node is
-    touched, and returns what it says of itself.
-  - Downloads it first if an address is given, and keeps it under its digest.
-  - Runs on the controller, without dpkg or rpm, and looks at no host.
-  - Reads Debian packages that are not compressed or are compressed with gzip or xz, and rpm packages that are compressed with gzip, xz,
-    bzip2 or, where the Python package zstandard is installed, zstd.
-  - Of Cloudant Local's installer (C(.bin)), which only itself can open, it reads the name that IBM gave it. Whether it is whole, only
-    C(sha256) can tell.
+  - Reads a package file to its end and returns its metadata, so that a damaged or wrong file is refused before any node changes.
+  - Downloads and caches the package if a URL is given.
+  - Runs on the controller and needs neither dpkg nor rpm.
+  - Reads .deb and .rpm files compressed with gzip, bzip2, xz, lzma or zstd, of up to 4 GiB (8 GiB unpacked).
+  - Cloudant Local's installer (C(.bin)) is identified by its original file name. Only a checksum can show that it is complete.
 options:
   package:
-    description: Where the package is. Exactly one of C(file), C(url) and C(repository) has to be given.
+    description:
+      - The location of the package. Exactly one of C(file), C(url) and C(repository) is required.
+      - A path or URL as a string is short for C(file) or C(url).
     type: dict
     required: true
     suboptions:
       file:
-        description: A file on the controller. Where it is relative, it is looked up from the folder in which Ansible was started.
+        description: A file on the controller, absolute or relative to the working directory, the playbook or its C(files/).
         type: path
       url:
-        description: An address to download it from, with C(http) or C(https). The environment's proxies are used.
+        description:
+          - An C(http) or C(https) URL. Proxies are taken from the environment.
+          - Without a checksum, C(https) with a verified certificate is required, and every run downloads the file again.
         type: str
       repository:
-        description: The name of a package in the repositories of the nodes, which fetch it themselves. Only the name is returned.
+        description: The name of a package in the nodes' repositories. Only the name is returned.
+        type: str
+      checksum:
+        description:
+          - The expected checksum as C(ALGORITHM:DIGEST) or C(ALGORITHM:URL), as in M(ansible.builtin.get_url).
+          - The algorithms are md5, sha1, sha224, sha256, sha384 and sha512.
         type: str
       sha256:
-        description: The SHA-256 that the file must have, 64 hexadecimal digits. Required with O(package.url).
+        description: The expected SHA-256, with or without the prefix C(sha256:). An alternative to O(package.checksum).
         type: str
       ca_path:
-        description: A file or folder with the certificates of the authorities to trust in place of the usual ones.
+        description: A file or directory of CA certificates to trust instead of the default ones.
         type: path
       validate_certs:
-        description: Whether the server has to prove who it is. Downloads are compared with O(package.sha256) in any case.
+        description: Whether to verify the server's certificate. V(false) requires a checksum.
         type: bool
         default: true
   cache_dir:
-    description:
-      - The folder on the controller where downloads are kept, each below its digest, with what was read of it. Made if it is not there.
+    description: The controller's directory for downloads and cached metadata. Created if missing.
     type: path
     default: ~/.cache/dbfleet
   expect_name:
     description: The name the package must have. Not given, or empty, means any.
     type: str
   expect_version:
-    description: The release the package must hold. Not given, or empty, means any.
+    description: The version the package must have. Not given, or empty, means any.
     type: str
 requirements:
   - requests on the controller, with O(package.url)
+  - zstandard on the controller, for packages compressed with zstd
 attributes:
   action:
     support: full
@@ -74,7 +80,7 @@ attributes:
       - Nothing else changes.
   diff_mode:
     support: none
-    description: Nothing is changed that a difference could be shown of.
+    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_plan
 """
@@ -115,61 +121,69 @@ name:
   sample: influxdb
 path:
   description: The file on the controller, absolute.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
   sample: /home/me/influxdb_1.4.3_amd64.deb
 sha256:
   description: The SHA-256 of the file.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
+checksum_verified:
+  description: Whether a checksum was given and matched.
+  returned: for a file or URL
+  type: bool
+deb_members:
+  description: The names of the control and data members of a .deb; empty for other formats.
+  returned: for a file or URL
+  type: str
+  sample: control.tar.zst data.tar.zst
 size:
   description: The size of the file in bytes.
-  returned: for a file and an address
+  returned: for a file or URL
   type: int
   sample: 9784260
 installed_size:
-  description: The bytes it needs when it is installed, as it says itself.
-  returned: for a file and an address
+  description: The declared installed size in bytes.
+  returned: for a file or URL
   type: int
   sample: 25781248
 version:
-  description: The release it holds.
-  returned: for a file and an address
+  description: The upstream version.
+  returned: for a file or URL
   type: str
   sample: 1.4.3
 package_version:
   description: The version of the package, with what the packager adds.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
   sample: 1.4.3-1
 arch:
   description: The architecture it is made for, as the package names it.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
   sample: amd64
 manager:
   description: The package manager it is made for, or V(installer) where it installs itself.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
   sample: dpkg
 system:
   description: The system that an installer is made for, as its name says; empty for a package.
-  returned: for a file and an address
+  returned: for a file or URL
   type: str
   sample: el6
 relations:
   description:
-    - The fields of the package that name others and can keep it from being installed, such as C(Depends) or C(Requires), each as it
-      stands there.
+    - The dependency and conflict fields, such as C(Depends) or C(Requires), verbatim.
   type: dict
-  returned: for a file and an address
+  returned: for a file or URL
 files:
   description: The files in the package, absolute; empty for an installer.
   type: list
   elements: str
-  returned: for a file and an address
+  returned: for a file or URL
 conffiles:
   description: The text of each configuration file in the package, by its path.
-  returned: for a file and an address
+  returned: for a file or URL
   type: dict
 """

@@ -6,39 +6,40 @@
 
 from __future__ import annotations
 
-import gzip
 import io
-import lzma
 import posixpath
 import tarfile
-from collections.abc import Callable, Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass
-from typing import IO, Any, BinaryIO
+from typing import Any, BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import RELATIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.compression import Payload
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package, damaged
 
 MAGIC = b"!<arch>\n"
 _AR_HEADER = 60
 _AR_HEADER_END = b"`\n"
-_CHUNK = 1 << 20
+_MAX_MEMBERS = 100
+_METHODS = {"": "none", ".gz": "gzip", ".bz2": "bzip2", ".xz": "xz", ".lzma": "lzma", ".zst": "zstd"}
 # A tar archive ends with two blocks of zeros; tarfile takes an archive without them for complete.
 _TAR_END = bytes(1024)
 
 
 def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
-    """Return what a package says of itself; digest and size are the file's."""
+    """Return the package's metadata; digest and size are the file's."""
     members = _members(path, file, size)
-    fields, listed = _control(path, file, members)
+    control, data = (_archive(path, members, stem) for stem in ("control.tar", "data.tar"))
+    fields, listed = _control(path, file, control)
     sizes, conffiles = {}, {}
-    for name, entry, stream in _walk(file, members, path, "data.tar"):
+    for name, entry, text in _walk(path, file, data, listed):
         if not entry.isdir():
             sizes[name] = entry.size
-        if name in listed and stream:  # a link has no text of its own
-            conffiles[name] = stream.read().decode("utf-8", "replace")
-    said = fields.get("Installed-Size", "")  # KiB
+        if text is not None:
+            conffiles[name] = text
+    declared = fields.get("Installed-Size", "")  # KiB
     return Package(
         path=path,
         sha256=digest,
@@ -48,10 +49,11 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         package_version=_field(path, fields, "Version"),
         version=canonical(_field(path, fields, "Version")),
         arch=_field(path, fields, "Architecture"),
-        installed_size=int(said) * 1024 if said.isdecimal() else sum(sizes.values()),
+        installed_size=int(declared) * 1024 if declared.isdecimal() else sum(sizes.values()),
         relations={field: fields[field] for field in RELATIONS if field in fields},
         files=tuple(sizes),
         conffiles=conffiles,
+        deb_members=f"{control.name} {data.name}",
     )
 
 
@@ -71,6 +73,8 @@ def _members(path: str, file: BinaryIO, size: int) -> list[_Member]:
     while offset < size:
         member = _member(path, file, offset, size)
         members.append(member)
+        if len(members) > _MAX_MEMBERS:
+            raise damaged(path, f"it has more than {_MAX_MEMBERS} members")
         offset = member.offset + member.size + member.size % 2
     if not members or members[0].name != "debian-binary":
         raise FleetError(
@@ -84,11 +88,11 @@ def _member(path: str, file: BinaryIO, offset: int, size: int) -> _Member:
     header = file.read(_AR_HEADER)
     length = header[48:58].strip()
     if len(header) < _AR_HEADER or header[58:] != _AR_HEADER_END or not length.isdigit():
-        raise damaged(path, f"there is no header of a part at byte {offset}")
+        raise damaged(path, f"there is no member header at byte {offset}")
     member = _Member(header[:16].decode("ascii", "replace").strip().rstrip("/"), offset + _AR_HEADER, int(length))
-    there = size - member.offset
-    if member.size > there:
-        raise damaged(path, f"its part {member.name} has {member.size} bytes, of which {there} are there")
+    present = size - member.offset
+    if member.size > present:
+        raise damaged(path, f"{member.name} has only {present} of {member.size} bytes")
     return member
 
 
@@ -114,72 +118,35 @@ class _Slice(io.RawIOBase):
 # The tar archives inside.
 
 
-_UNPACK: dict[str, Callable[[io.BufferedReader], io.BufferedIOBase]] = {
-    "": lambda stream: stream,
-    ".gz": lambda stream: gzip.GzipFile(fileobj=stream),
-    ".xz": lzma.LZMAFile,
-    ".lzma": lzma.LZMAFile,
-}
-
-
-class _Watched(io.BufferedIOBase):
-    """A stream that remembers how it ended."""
-
-    def __init__(self, stream: io.BufferedIOBase) -> None:
-        super().__init__()
-        self._stream = stream
-        self._tail = b""
-
-    def read(self, size: int | None = -1, /) -> bytes:
-        data = self._stream.read(size)
-        self._tail = (self._tail + data)[-len(_TAR_END) :]
-        return data
-
-    def drain(self) -> bytes:
-        """Read what is left, which makes the unpacker compare its checksum, and return the last bytes."""
-        while self.read(_CHUNK):
-            pass
-        return self._tail
+def _archive(path: str, members: list[_Member], stem: str) -> _Member:
+    member = next((one for one in members if stem in (posixpath.splitext(one.name)[0], one.name)), None)
+    if member is None:
+        raise damaged(path, f"it has no member {stem}")
+    return member
 
 
 def _walk(
-    file: BinaryIO, members: list[_Member], path: str, what: str
-) -> Iterator[tuple[str, tarfile.TarInfo, IO[bytes] | None]]:
-    """Yield every entry of one of the tar archives, and then make sure that the archive ended as it should.
-
-    A stream cannot be skipped: what the caller leaves unread of an entry is read here, so a cut inside of it is found.
-    """
-    member = next((one for one in members if posixpath.splitext(one.name)[0] == what or one.name == what), None)
-    if member is None:
-        raise damaged(path, f"it has no part {what}")
-    stream = _Watched(_unpacked(path, file, member, member.name[len(what) :]))
-    with tarfile.open(fileobj=stream, mode="r|") as archive:
+    path: str, file: BinaryIO, member: _Member, wanted: Container[str]
+) -> Iterator[tuple[str, tarfile.TarInfo, str | None]]:
+    """Yield the name and header of every entry, with the text of wanted regular files, and verify the end of the archive."""
+    suffix = member.name.partition(".tar")[2]
+    payload = Payload(path, io.BufferedReader(_Slice(file, member.offset, member.size)), _METHODS.get(suffix, suffix))
+    with tarfile.open(fileobj=payload, mode="r|") as archive:
         for entry in archive:
-            content = archive.extractfile(entry) if entry.isreg() else None
-            yield posixpath.normpath("/" + entry.name), entry, content
-    if stream.drain() != _TAR_END:
+            name = posixpath.normpath("/" + entry.name)
+            payload.announce(name, entry.size, name in wanted)
+            content = archive.extractfile(entry) if entry.isreg() and name in wanted else None
+            yield name, entry, content.read().decode("utf-8", "replace") if content else None
+    if payload.drain() != _TAR_END:
         raise damaged(path, f"the archive {member.name} has no end")
 
 
-def _unpacked(path: str, file: BinaryIO, member: _Member, suffix: str) -> io.BufferedIOBase:
-    unpack = _UNPACK.get(suffix)
-    if unpack is None:
-        raise FleetError(
-            f"{path} is compressed in a way that cannot be read here: {member.name}",
-            "a package that is compressed with gzip or xz",
-            "Give another build of the package, or pack it anew (dpkg-deb -R and dpkg-deb -Zxz -b)",
-        )
-    return unpack(io.BufferedReader(_Slice(file, member.offset, member.size)))
-
-
-def _control(path: str, file: BinaryIO, members: list[_Member]) -> tuple[dict[str, str], list[str]]:
+def _control(path: str, file: BinaryIO, member: _Member) -> tuple[dict[str, str], set[str]]:
     """Return the fields of the control file and the paths of the configuration files."""
     texts = {"/control": "", "/conffiles": ""}
-    for name, _entry, stream in _walk(file, members, path, "control.tar"):
-        if name in texts and stream:
-            texts[name] = stream.read().decode("utf-8", "replace")
+    texts.update({name: text for name, _entry, text in _walk(path, file, member, texts) if text})
     lines = (line.split(":", 1) for line in texts["/control"].splitlines() if ":" in line and not line[0].isspace())
-    return {key: value.strip() for key, value in lines}, texts["/conffiles"].split("\n")
+    return {key: value.strip() for key, value in lines}, set(texts["/conffiles"].split("\n"))
 
 
 def _field(path: str, fields: dict[str, str], name: str) -> str:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Fetch a file once and keep it, under its digest, on the controller."""
+"""Downloads packages into the controller's cache."""
 
 from __future__ import annotations
 
@@ -10,88 +10,144 @@ import hashlib
 import os
 import re
 import tempfile
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from urllib.parse import unquote, urlsplit
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import sha256_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import Checksum
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of
 
-_SHA256 = re.compile(r"[0-9a-fA-F]{64}")
+try:
+    import requests
+except ImportError:
+    HAS_REQUESTS = False
+else:
+    HAS_REQUESTS = True
+
 _FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+~-]*")
+_CONNECT_AND_READ_SECONDS = (10, 60)
+_CHUNK = 1 << 20
 
 Fetch = Callable[[str], Iterable[bytes]]
-"""Returns the body of an address in pieces; raises FleetError if it cannot be had."""
+"""Returns the body of a URL in chunks, or raises FleetError."""
 
 
 @dataclass(frozen=True)
 class Fetched:
-    """A file that is there, and whether it had to be downloaded."""
+    """A local file, and whether it is new in the cache."""
 
     path: str
     downloaded: bool
 
 
-def read_sha256(text: str) -> str:
-    """Check that a text is a SHA-256 and return it in lower case."""
-    if not _SHA256.fullmatch(text):
-        raise FleetError(
-            f"The sha256 {text!r} is not a SHA-256", "64 hexadecimal digits", "Copy it from the vendor's download page"
-        )
-    return text.lower()
-
-
-def compare(what: str, found: str, expected: str) -> None:
-    """Refuse content that is not what the digest says."""
-    if found != expected:
-        raise FleetError(
-            f"{what} has the SHA-256 {found}",
-            expected,
-            "Compare the digest with the vendor's; if it is right, the file is damaged or another one, so fetch it again",
-        )
-
-
-def obtain(url: str, sha256: str, cache_dir: str, fetch: Fetch) -> Fetched:
-    """Return the file at url from the cache, or download it there first. Nothing with another digest is ever kept."""
-    folder = os.path.join(cache_dir, sha256)
-    path = os.path.join(folder, _file_name(url))
-    if os.path.isfile(path) and sha256_of(path) == sha256:
-        return Fetched(path, downloaded=False)
+def obtain(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch) -> Fetched:
+    """Return the cached file, downloading it if necessary. Without a checksum it is always downloaded."""
+    if checksum:
+        path = _cache_path(cache_dir, checksum.digest, url)
+        if os.path.isfile(path) and digest_of(path, checksum.algorithm) == checksum.digest:
+            return Fetched(path, downloaded=False)
     try:
-        os.makedirs(folder, exist_ok=True)
-        _download(url, sha256, path, fetch)
+        os.makedirs(cache_dir, exist_ok=True)
+        return _download(url, checksum, cache_dir, fetch)
     except OSError as error:
         raise FleetError(
-            f"{without_user(url)} cannot be kept in {cache_dir}: {error.strerror or error}",
-            "a folder on the controller that can be written",
-            "Make room there, or name another folder with fleet_cache_dir",
+            f"{without_user(url)} cannot be stored in {cache_dir}: {error.strerror or error}",
+            "a writable directory on the controller",
+            "Free disk space, or set fleet_cache_dir to another directory",
         ) from error
-    return Fetched(path, downloaded=True)
 
 
-def _download(url: str, sha256: str, path: str, fetch: Fetch) -> None:
-    """Write a file of another name first, so that a run that is cut off leaves nothing that looks complete."""
-    digest = hashlib.sha256()
-    handle, partial = tempfile.mkstemp(prefix=".partial-", dir=os.path.dirname(path))
+def _download(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch) -> Fetched:
+    """Download to a temporary name, so that an interrupted run leaves nothing that looks complete."""
+    digest = hashlib.new(checksum.algorithm if checksum else "sha256")
+    handle, partial = tempfile.mkstemp(prefix=".partial-", dir=cache_dir)
     try:
         with os.fdopen(handle, "wb") as file:
             for chunk in fetch(url):
                 digest.update(chunk)
                 file.write(chunk)
-        compare(without_user(url), digest.hexdigest(), sha256)
+        if checksum:
+            checksum.verify(without_user(url), digest.hexdigest())
+        path = _cache_path(cache_dir, digest.hexdigest(), url)
+        is_new = bool(checksum) or not os.path.exists(path)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
         os.replace(partial, path)
+        return Fetched(path, is_new)
     finally:
         with suppress(FileNotFoundError):
             os.remove(partial)
 
 
-def _file_name(url: str) -> str:
-    name = unquote(urlsplit(url).path.rpartition("/")[2])
-    return name if _FILE_NAME.fullmatch(name) else "package"
+def _cache_path(cache_dir: str, digest: str, url: str) -> str:
+    name = file_name(url)
+    return os.path.join(cache_dir, digest, name if _FILE_NAME.fullmatch(name) else "package")
+
+
+def get(url: str, verify: bool | str, limit: _limits.Limit, require_tls: bool = False) -> Iterator[bytes]:
+    """Yield the body of a URL. verify is as in requests; require_tls applies to redirects too."""
+    if urlsplit(url).scheme not in ("http", "https"):
+        raise _failure(url, "only http and https are supported")
+    if not HAS_REQUESTS:
+        raise _failure(url, "the Python library requests is missing on the controller")
+    if require_tls:
+        _require_tls([url], verify)
+    try:
+        # Content encoding could make the body differ from its checksum.
+        headers = {"Accept-Encoding": "identity"}
+        with requests.get(
+            url, headers=headers, stream=True, timeout=_CONNECT_AND_READ_SECONDS, verify=verify
+        ) as response:
+            if response.status_code != 200:
+                raise _failure(url, f"the server answered {response.status_code} {response.reason}")
+            if require_tls:
+                _require_tls([step.url for step in (*response.history, response)], verify)
+            yield from _body(response, without_user(url), limit)
+    except (requests.RequestException, OSError) as error:
+        raise _failure(url, _root_cause(error).replace(url, without_user(url))) from None
+
+
+def _body(response: requests.Response, name: str, limit: _limits.Limit) -> Iterator[bytes]:
+    declared = response.headers.get("Content-Length", "")
+    limit.check(name, int(declared) if declared.isdecimal() else 0)
+    size = 0
+    for chunk in response.iter_content(_CHUNK):
+        size += len(chunk)
+        limit.check(name, size)
+        yield chunk
+
+
+def _require_tls(urls: Iterable[str], verify: bool | str) -> None:
+    for url in urls:
+        if not verify or urlsplit(url).scheme != "https":
+            raise FleetError(
+                f"{without_user(url)} has no checksum and is not protected by verified TLS",
+                remedy="Add a checksum (-e fleet_package_checksum=sha256:...), or use https with a valid certificate",
+            )
+
+
+def _failure(url: str, reason: str) -> FleetError:
+    return FleetError(
+        f"{without_user(url)} cannot be downloaded: {reason}",
+        remedy="Check the URL (and ca_path for a private CA), or download the package and pass its path",
+    )
+
+
+def _root_cause(error: BaseException) -> str:
+    """Return the innermost message. The outer ones repeat the URL with its secrets."""
+    while error.__context__ is not None:
+        error = error.__context__
+    return str(error) or type(error).__name__
+
+
+def file_name(url: str) -> str:
+    """Return the last component of a URL's path."""
+    return unquote(urlsplit(url).path.rpartition("/")[2])
 
 
 def without_user(url: str) -> str:
-    """Return the address without user, password and query, which are secrets or may hold some."""
+    """Return the URL without credentials and query, which may hold secrets."""
     parts = urlsplit(url)
     return parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="").geturl()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the name of Cloudant Local's installer, a program whose archive only itself can open.
+"""Read the name of Cloudant Local's installer, a self-extracting executable.
 
 IBM names it cloudant-RELEASE-BUILD-SYSTEM-ARCHITECTURE.bin, for example cloudant-1.1.0-984-el6-x86_64.bin.
 """
@@ -23,7 +23,7 @@ _NAME = re.compile(
 
 
 class Installer(NamedTuple):
-    """What the name of an installer says; system is that of IBM's name, such as el6."""
+    """The parts of an installer's file name. system is the platform, such as el6."""
 
     version: str
     build: str
@@ -32,18 +32,18 @@ class Installer(NamedTuple):
 
 
 def read_installer(path: str, head: bytes) -> Installer:
-    """Return what the name says of a file that begins with head. Raises FleetError where one of the two is no installer's."""
+    """Parse the file name. Raises FleetError unless the name and the first bytes are an installer's."""
     if not head.startswith(PROGRAMS):
         raise FleetError(
-            f"{path} is not a program",
+            f"{path} is not an executable",
             "the installer as IBM offered it",
             "Check where it came from and fetch it again",
         )
     match = _NAME.fullmatch(os.path.basename(path))
     if not match:
         raise FleetError(
-            f"The name of {path} does not say which release it holds, nor for which system",
+            f"The name of {path} does not state a version and platform",
             "for example cloudant-1.1.0-984-el6-x86_64.bin",
-            "Give it the name that IBM gave it",
+            "Restore the original file name",
         )
     return Installer(**match.groupdict())

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a package file says of itself, of whatever kind it is."""
+"""Package metadata, common to all formats."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from dataclasses import dataclass
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
-AGAIN = "Fetch the package again and compare its digest with the vendor's"
+AGAIN = "Download the package again and compare its checksum with the vendor's"
 
 
 @dataclass(frozen=True)
 class Package:
-    """What a package file says of itself.
+    """The metadata of a package file.
 
     version is package_version without what the packager adds: 1.4.3 for 1.4.3-1. Sizes are bytes; files are absolute paths.
     manager is dpkg or rpm, or installer where the file installs itself; system, of an installer, is the system that it is made for.
@@ -31,13 +31,15 @@ class Package:
     arch: str
     installed_size: int
     relations: dict[str, str]
-    """Each field that names other packages, as far as they can keep it from being installed."""
+    """Dependency and conflict fields."""
     files: tuple[str, ...]
     conffiles: dict[str, str]
     """Text of each configuration file, by its path."""
     system: str = ""
+    deb_members: str = ""
+    """Names of the control and data members of a .deb, whose suffixes give their compression."""
 
 
 def damaged(path: str, what: str) -> FleetError:
-    """Return the error about a file that is not whole."""
-    return FleetError(f"{path} is damaged or was cut off: {what}", "a whole package", AGAIN)
+    """Return the error for a damaged file."""
+    return FleetError(f"{path} is damaged or truncated: {what}", "a complete package", AGAIN)

@@ -4,7 +4,7 @@
 
 """Read a package file on the controller, where there may be neither dpkg nor rpm.
 
-Every file is read to its end, so that one that was cut off or damaged on its way is found here and not on the first node.
+Every file is read to its end, so that truncation or damage is found here and not on the first node.
 """
 
 from __future__ import annotations
@@ -12,6 +12,8 @@ from __future__ import annotations
 import gzip
 import hashlib
 import lzma
+import os
+import stat
 import tarfile
 import zlib
 from collections.abc import Iterator
@@ -19,11 +21,12 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import BinaryIO
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import debian, redhat
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.installer import SUFFIX, read_installer
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.metadata_cache import load, store
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import AGAIN, Package, damaged
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.remembered import remember, remembered
 
 _CHUNK = 1 << 20
 _DAMAGED = (tarfile.TarError, EOFError, lzma.LZMAError, zlib.error, gzip.BadGzipFile)
@@ -33,7 +36,7 @@ _KINDS: tuple[tuple[bytes, str], ...] = (
     (b"\x1f\x8b", "a gzip file, perhaps a tarball"),
     (b"\xfd7zXZ", "an xz file, perhaps a tarball"),
     (b"PK\x03\x04", "a zip file"),
-    (b"\x7fELF", "a program"),
+    (b"\x7fELF", "an executable"),
     (b"#!", "a script"),
     (b"<", "a web page, perhaps an error or a login page"),
     (b"{", "a JSON document, perhaps an error message"),
@@ -41,15 +44,15 @@ _KINDS: tuple[tuple[bytes, str], ...] = (
 
 
 def read_package(path: str, cache_dir: str | None = None) -> Package:
-    """Read a package file from end to end; of one whose digest is in cache_dir, what was read before is known."""
+    """Read a package file to its end, unless cache_dir has the metadata for its digest."""
     with _opened(path) as file:
         digest, size = _digest(file)
-        known = remembered(cache_dir, digest) if cache_dir else None
+        known = load(cache_dir, digest) if cache_dir else None
         if known:
             return replace(known, path=path)
         package = _read(path, file, digest, size)
     if cache_dir:
-        remember(cache_dir, package)
+        store(cache_dir, package)
     return package
 
 
@@ -60,45 +63,49 @@ def _read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     head = file.read(512)
     read = next((reader for magic, reader in _READERS.items() if head.startswith(magic)), None)
     if read is None:
-        raise _of_no_kind(path, head)
+        raise _not_a_package(path, head)
     file.seek(0)
     return read(path, file, digest, size)
 
 
 def _installer(path: str, file: BinaryIO, digest: str, size: int) -> Package:
-    """Describe an installer. How much room it takes is not known; twice its size is a guess for what it unpacks."""
-    said = read_installer(path, file.read(4))
+    """Describe an installer. Its installed size is estimated as twice the file size."""
+    name = read_installer(path, file.read(4))
     return Package(
         path=path,
         sha256=digest,
         size=size,
         manager="installer",
         name="cloudant",
-        package_version=f"{said.version}-{said.build}",
-        version=said.version,
-        arch=said.arch,
+        package_version=f"{name.version}-{name.build}",
+        version=name.version,
+        arch=name.arch,
         installed_size=2 * size,
         relations={},
         files=(),
         conffiles={},
-        system=said.system,
+        system=name.system,
     )
 
 
-def sha256_of(path: str) -> str:
-    """Return the SHA-256 of a file in hexadecimal."""
+def digest_of(path: str, algorithm: str = "sha256") -> str:
+    """Return the hexadecimal digest of a file."""
     with _opened(path) as file:
-        return _digest(file)[0]
+        return _digest(file, algorithm)[0]
 
 
 @contextmanager
 def _opened(path: str) -> Iterator[BinaryIO]:
-    """Open a package; what goes wrong while it is read becomes a FleetError."""
+    """Open a package; read errors become FleetError."""
     try:
+        status = os.stat(path)
+        if not stat.S_ISREG(status.st_mode):
+            raise OSError("Not a regular file")
+        _limits.PACKAGE.check(path, status.st_size)
         with open(path, "rb") as file:
             yield file
     except _DAMAGED as error:
-        raise damaged(path, f"a part of it cannot be unpacked ({error})") from error
+        raise damaged(path, f"unpacking failed ({error})") from error
     except OSError as error:
         raise FleetError(
             f"{path} cannot be read: {error.strerror or error}",
@@ -107,8 +114,8 @@ def _opened(path: str) -> Iterator[BinaryIO]:
         ) from error
 
 
-def _digest(file: BinaryIO) -> tuple[str, int]:
-    digest = hashlib.sha256()
+def _digest(file: BinaryIO, algorithm: str = "sha256") -> tuple[str, int]:
+    digest = hashlib.new(algorithm)
     size = 0
     for chunk in iter(lambda: file.read(_CHUNK), b""):
         digest.update(chunk)
@@ -116,11 +123,11 @@ def _digest(file: BinaryIO) -> tuple[str, int]:
     return digest.hexdigest(), size
 
 
-def _of_no_kind(path: str, head: bytes) -> FleetError:
+def _not_a_package(path: str, head: bytes) -> FleetError:
     if not head:
         return FleetError(f"{path} is empty", "a .deb or .rpm package", AGAIN)
     start = head.lstrip(b"\xef\xbb\xbf \t\r\n")
-    kind = next((text for magic, text in _KINDS if start.startswith(magic)), "no file of a kind that is known here")
+    kind = next((text for magic, text in _KINDS if start.startswith(magic)), "a file of unknown type")
     return FleetError(
         f"{path} is not a package: it is {kind}",
         "a .deb or .rpm package",

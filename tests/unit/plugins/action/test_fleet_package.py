@@ -7,6 +7,8 @@
 from __future__ import annotations
 
 import hashlib
+import ssl
+import subprocess
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,15 +17,21 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible import context
 from ansible.errors import AnsibleActionFail
 from ansible.playbook.task import Task
 
 from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import ActionModule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 
 REAL = Path(__file__).parents[3] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
 DIGEST = hashlib.sha256(REAL.read_bytes()).hexdigest()
 CONFIG = "/etc/influxdb/influxdb.conf"
-
+RESPONSES = {
+    "/SHA256SUMS": f"\r\n{'0' * 64}  y.deb\n{DIGEST} *./x.deb\n",
+    "/huge.deb": f"Content-Length: {5 << 30}\r\n\r\n",
+    "/unsized.deb": "\r\n" + "x" * 200,
+}
 
 # A connection that nothing is asked of.
 CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
@@ -50,6 +58,12 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.asked.append(self.path)
         body = REAL.read_bytes()
+        if self.path.startswith("/redirect?"):
+            self.wfile.write(f"HTTP/1.0 302 Found\r\nLocation: {self.path[10:]}\r\nContent-Length: 0\r\n\r\n".encode())
+            return
+        if self.path in RESPONSES:
+            self.wfile.write(f"HTTP/1.0 200 OK\r\n{RESPONSES[self.path]}".encode())
+            return
         self.send_response(200 if self.path.partition("?")[0] in ("/x.deb", "/half.deb") else 404)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -97,6 +111,8 @@ def test_a_file() -> None:
         "path": str(REAL),
         "sha256": DIGEST,
         "system": "",
+        "checksum_verified": True,
+        "deb_members": "control.tar.xz data.tar.xz",
         "size": REAL.stat().st_size,
         "manager": "dpkg",
         "name": "influxdb",
@@ -147,12 +163,12 @@ def test_a_download_is_kept(server: str, asked: list[str], tmp_path: Path, check
         ({"file": __file__}, {}, "is not a package"),
         ({"file": str(REAL)}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),
         ({"file": str(REAL)}, {"expect_version": "1.4.2"}, "The package's version is 1.4.3. Expected: 1.4.2"),
-        ({"repository": "influxdb; reboot"}, {}, "is no name of a package"),
+        ({"repository": "influxdb; reboot"}, {}, "not a valid package name"),
         ({"repository": "influxdb"}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),
         (
             {"url": "ftp://me:secret@example.com/x.deb", "sha256": DIGEST},
             {},
-            "The address ftp://example.com/x.deb is not one of http",
+            "ftp://example.com/x.deb cannot be downloaded: only http",
         ),
         ({"url": "http://127.0.0.1:1/x.deb", "sha256": "abc"}, {}, "64 hexadecimal digits"),
     ],
@@ -196,7 +212,7 @@ def test_a_digest_that_does_not_fit_the_download_names_both(server: str, tmp_pat
         {},
         {"file": "x.deb", "url": "http://127.0.0.1/x.deb", "sha256": DIGEST},
         {"file": "x.deb", "repository": "influxdb"},
-        {"url": "http://127.0.0.1/x.deb"},
+        {"file": "x.deb", "sha256": DIGEST, "checksum": DIGEST},
         {"repository": "influxdb", "sha256": DIGEST},
         {"files": "x.deb"},
     ],
@@ -204,3 +220,56 @@ def test_a_digest_that_does_not_fit_the_download_names_both(server: str, tmp_pat
 def test_exactly_one_source_is_given(package: dict[str, Any]) -> None:
     with pytest.raises(AnsibleActionFail):
         run(package)
+
+
+@pytest.mark.parametrize("package", [str(REAL), REAL.as_uri(), f"file={REAL}", f'{{"file": "{REAL}"}}', REAL.name])
+def test_a_package_as_a_string(monkeypatch, package):
+    monkeypatch.setattr(context, "CLIARGS", {"args": [str(REAL)]})  # as if the playbook were beside the package
+    result = run(package)
+    assert (result["path"], result["checksum_verified"]) == (str(REAL), False)
+
+
+@pytest.mark.parametrize("key", ["sha256", "checksum"])
+@pytest.mark.parametrize("algorithm", ["md5", "sha256", "sha512"])
+def test_checksums_as_in_get_url(server, asked, key, algorithm):
+    right, wrong = (hashlib.new(algorithm, content).hexdigest() for content in (REAL.read_bytes(), b""))
+    for source in ({"file": str(REAL)}, {"url": f"http://{server}/x.deb"}):
+        assert f"Expected: {wrong}" in run({**source, key: f"{algorithm}:{wrong}"})["msg"]
+        assert run({**source, key: f"{algorithm}:{right}"})["sha256"] == DIGEST
+        assert not run({**source, key: f"{algorithm}:{right}"})["changed"]
+    assert len(asked) == 2
+
+
+def test_a_checksum_file(server):
+    checksum = f"sha256:http://{server}/SHA256SUMS"
+    assert run({"url": f"http://{server}/x.deb", "checksum": checksum})["checksum_verified"]
+    assert "0 entries for z.deb" in run({"url": f"http://{server}/z.deb", "checksum": checksum})["msg"]
+
+
+@pytest.mark.parametrize("name", ["huge.deb", "unsized.deb"])
+def test_downloads_are_limited(server, monkeypatch, tmp_path, name):
+    monkeypatch.setattr(_limits.PACKAGE, "maximum", 100)
+    assert "exceeds the limit" in run({"url": f"http://{server}/{name}", "sha256": DIGEST})["msg"]
+    assert not [path for path in tmp_path.rglob("*") if path.is_file()]
+
+
+@pytest.fixture
+def tls_server(asked, tmp_path):
+    command = "openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out ca.pem -subj /CN=test"
+    subprocess.run([*command.split(), "-addext", "subjectAltName=IP:127.0.0.1"], cwd=tmp_path, check=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(tmp_path / "ca.pem", tmp_path / "key.pem")
+    with ThreadingHTTPServer(("127.0.0.1", 0), type("TlsHandler", (Handler,), {"asked": asked})) as running:
+        running.socket = tls.wrap_socket(running.socket, server_side=True)
+        threading.Thread(target=running.serve_forever, kwargs={"poll_interval": 0.02}).start()
+        yield f"https://127.0.0.1:{running.server_port}"
+        running.shutdown()
+
+
+def test_a_url_without_checksum_requires_verified_tls(server, tls_server, tmp_path):
+    trusted = {"url": f"{tls_server}/x.deb", "ca_path": str(tmp_path / "ca.pem")}
+    assert [run(trusted)["changed"], run(trusted)["changed"]] == [True, False]
+    assert "CERTIFICATE_VERIFY_FAILED" in run(trusted["url"])["msg"]
+    plain = f"http://{server}/x.deb"
+    for change in ({"url": plain}, {"url": f"{tls_server}/redirect?{plain}"}, {"validate_certs": False}):
+        assert "has no checksum" in run({**trusted, **change})["msg"]

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import bz2
 import gzip
 import hashlib
 import io
@@ -15,9 +16,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+import zstandard
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import read_package, sha256_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
 
 REAL = Path(__file__).parents[4] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
 CONTROL = "Package: influxdb\nVersion: 1.4.3-1\nArchitecture: amd64\nInstalled-Size: 12\nDescription: A database\n Version: none\n"
@@ -45,10 +48,16 @@ def ar(members: dict[str, bytes]) -> bytes:
     return out
 
 
+def zstd(raw):
+    return zstandard.ZstdCompressor(write_checksum=True).compress(raw)
+
+
 def deb(control: str = CONTROL, suffix: str = ".gz", data: bytes | None = None) -> bytes:
     pack: dict[str, Callable[[bytes], bytes]] = {
         "": bytes,
         ".gz": gzip.compress,
+        ".bz2": bz2.compress,
+        ".zst": zstd,
         ".xz": lzma.compress,
         ".lzma": lambda raw: lzma.compress(raw, lzma.FORMAT_ALONE),
     }
@@ -80,7 +89,7 @@ def failure(folder: Path, content: bytes) -> str:
 
 def test_a_package_of_dpkg_deb() -> None:
     package = read_package(str(REAL))
-    assert package.sha256 == sha256_of(str(REAL)) == hashlib.sha256(REAL.read_bytes()).hexdigest()
+    assert package.sha256 == digest_of(str(REAL)) == hashlib.sha256(REAL.read_bytes()).hexdigest()
     assert (package.path, package.size, package.manager) == (str(REAL), REAL.stat().st_size, "dpkg")
     assert (package.name, package.package_version, package.version, package.arch) == (
         "influxdb",
@@ -93,7 +102,7 @@ def test_a_package_of_dpkg_deb() -> None:
     assert package.conffiles == {"/etc/influxdb/influxdb.conf": CONFIG.decode()}
 
 
-@pytest.mark.parametrize("suffix", ["", ".gz", ".xz", ".lzma"])
+@pytest.mark.parametrize("suffix", ["", ".gz", ".bz2", ".xz", ".lzma", ".zst"])
 def test_compressions(tmp_path: Path, suffix: str) -> None:
     package = read_package(saved(tmp_path, deb(suffix=suffix)))
     assert package.files == ("/etc/influxdb/influxdb.conf", "/usr/bin/influxd")
@@ -131,13 +140,13 @@ def test_a_cut_inside_the_compressed_data_is_noticed(tmp_path: Path, suffix: str
     whole = gzip.compress(tar({"./f": b"x" * 5000})) if suffix == ".gz" else lzma.compress(tar({"./f": b"x" * 5000}))
     members = {"debian-binary": b"2.0\n", "control.tar": tar({"./control": CONTROL.encode()})}
     for length in (len(whole) - 1, len(whole) // 2, 5):
-        assert "damaged or was cut off" in failure(tmp_path, ar({**members, f"data.tar{suffix}": whole[:length]}))
+        assert "damaged or truncated" in failure(tmp_path, ar({**members, f"data.tar{suffix}": whole[:length]}))
 
 
 def test_damage_inside_the_compressed_data_is_noticed(tmp_path: Path) -> None:
     content = bytearray(deb())
     content[-20] ^= 0xFF
-    assert "damaged or was cut off" in failure(tmp_path, bytes(content))
+    assert "damaged or truncated" in failure(tmp_path, bytes(content))
 
 
 def test_a_wrong_checksum_is_noticed(tmp_path: Path) -> None:
@@ -151,7 +160,7 @@ def test_a_wrong_checksum_is_noticed(tmp_path: Path) -> None:
         )
     )
     content[content.rindex(gzip.compress(tar({}))[-8:])] ^= 0xFF
-    assert "damaged or was cut off" in failure(tmp_path, bytes(content))
+    assert "damaged or truncated" in failure(tmp_path, bytes(content))
 
 
 def test_a_tar_archive_without_an_end_is_noticed(tmp_path: Path) -> None:
@@ -161,7 +170,7 @@ def test_a_tar_archive_without_an_end_is_noticed(tmp_path: Path) -> None:
 
 def test_a_tar_archive_that_is_cut_inside_a_file_is_noticed(tmp_path: Path) -> None:
     body = tar({"./usr/bin/influxd": b"\x00" * 4096})[: 512 + 2048]
-    assert "damaged or was cut off" in failure(tmp_path, deb(data=body))
+    assert "damaged or truncated" in failure(tmp_path, deb(data=body))
 
 
 @pytest.mark.parametrize(
@@ -174,19 +183,21 @@ def test_a_tar_archive_that_is_cut_inside_a_file_is_noticed(tmp_path: Path) -> N
         (b"\x1f\x8b\x08", "a gzip file"),
         (b"\xfd7zXZ\x00", "an xz file"),
         (b"PK\x03\x04", "a zip file"),
-        (b"\x7fELF", "a program"),
+        (b"\x7fELF", "an executable"),
         (b"#!/bin/sh\n", "a script"),
-        (b"404 Not Found", "no file of a kind that is known here"),
+        (b"404 Not Found", "unknown type"),
         (b"!<arch>\n", "not a Debian package"),
         (ar({"libc.o": b"xx"}), "not a Debian package"),
-        (ar({"debian-binary": b"2.0\n"}), "has no part control.tar"),
-        (ar({"debian-binary": b"2.0\n", "control.tar": tar({"./control": CONTROL.encode()})}), "has no part data.tar"),
-        (deb(suffix=".zst"), "compressed in a way that cannot be read here: control.tar.zst"),
-        (deb(suffix=".bz2"), "cannot be read here: control.tar.bz2"),
+        (ar({"debian-binary": b"2.0\n"}), "has no member control.tar"),
+        (
+            ar({"debian-binary": b"2.0\n", "control.tar": tar({"./control": CONTROL.encode()})}),
+            "has no member data.tar",
+        ),
+        (deb(suffix=".lz4"), "unsupported compression .lz4"),
         (deb(control="Package: influxdb\nArchitecture: amd64\n"), "no field Version"),
         (deb(control=""), "no field Package"),
-        (deb()[:8] + b"x" * 80, "no header of a part at byte 8"),
-        (deb() + b"trailing", "no header of a part"),
+        (deb()[:8] + b"x" * 80, "no member header at byte 8"),
+        (deb() + b"trailing", "no member header"),
     ],
 )
 def test_what_is_no_package_is_named(tmp_path: Path, content: bytes, expected: str) -> None:
@@ -194,7 +205,7 @@ def test_what_is_no_package_is_named(tmp_path: Path, content: bytes, expected: s
 
 
 def test_a_file_that_is_missing_or_no_file_is_named(tmp_path: Path) -> None:
-    for path, expected in ((tmp_path / "none.deb", "No such file"), (tmp_path, "Is a directory")):
+    for path, expected in ((tmp_path / "none.deb", "No such file"), (tmp_path, "Not a regular file")):
         with pytest.raises(FleetError) as caught:
             read_package(str(path))
         assert str(path) in str(caught.value)
@@ -217,12 +228,60 @@ def test_an_installer_is_read_by_its_name(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "content", "words"),
     [
-        ("install.bin", b"#!/bin/sh\n", "does not say which release"),
-        ("cloudant-1.1.0-el6-x86_64.bin", b"#!/bin/sh\n", "does not say which release"),
-        ("cloudant-1.1.0-984-el6-x86_64.bin", b"<html>Sign in</html>", "is not a program"),
-        ("cloudant-1.1.0-984-el6-x86_64.bin", b"", "is not a program"),
+        ("install.bin", b"#!/bin/sh\n", "does not state a version"),
+        ("cloudant-1.1.0-el6-x86_64.bin", b"#!/bin/sh\n", "does not state a version"),
+        ("cloudant-1.1.0-984-el6-x86_64.bin", b"<html>Sign in</html>", "is not an executable"),
+        ("cloudant-1.1.0-984-el6-x86_64.bin", b"", "is not an executable"),
     ],
 )
 def test_what_is_no_installer_is_refused(tmp_path: Path, name: str, content: bytes, words: str) -> None:
     with pytest.raises(FleetError, match=words):
         read_package(installer(tmp_path, name, content))
+
+
+def with_zstd(data):
+    control = tar({"./control": CONTROL.encode(), "./conffiles": b"/etc/a.conf\n"})
+    return ar({"debian-binary": b"2.0\n", "control.tar": control, "data.tar.zst": data})
+
+
+def test_zstd_with_several_frames(tmp_path):
+    body = tar({"./etc/a.conf": b"x" * 5000})
+    package = read_package(saved(tmp_path, with_zstd(zstd(body[:700]) + zstd(body[700:]))))
+    assert (package.conffiles, package.deb_members) == ({"/etc/a.conf": "x" * 5000}, "control.tar data.tar.zst")
+
+
+def test_damaged_zstd_is_refused(tmp_path):
+    whole = zstd(tar({"./f": b"x" * 5000}))
+    for data in [*(whole[:length] for length in range(len(whole))), whole[:-4] + bytes(4), whole + b"garbage"]:
+        assert "damaged or truncated" in failure(tmp_path, with_zstd(data))
+
+
+@pytest.mark.parametrize(
+    ("name", "kind", "size", "limit"),
+    [
+        ("./big", tarfile.REGTYPE, 9 << 30, "8 GiB for an unpacked package"),
+        ("./etc/a.conf", tarfile.REGTYPE, 5 << 20, "4 MiB for a configuration file"),
+        ("./long-name", tarfile.GNUTYPE_LONGNAME, 1 << 30, "32 MiB for package metadata"),
+        ("./padded", tarfile.REGTYPE, 0, "32 MiB for package metadata"),
+    ],
+)
+def test_decompression_is_limited(tmp_path, name, kind, size, limit):
+    entry = tarfile.TarInfo(name)
+    entry.type, entry.size = kind, size
+    with pytest.raises(FleetError, match=limit):
+        read_package(saved(tmp_path, with_zstd(zstd(entry.tobuf()) + zstd(bytes(1 << 20)) * 40)))
+
+
+def test_the_file_size_is_limited(tmp_path):
+    with open(tmp_path / "sparse.deb", "wb") as file:
+        file.truncate(_limits.PACKAGE.maximum + 1)
+    with pytest.raises(FleetError, match="4 GiB for a package"):
+        read_package(file.name)
+
+
+@pytest.mark.parametrize("name", [REAL.name, "influxdb-1.4.3-zstd.rpm"])
+@pytest.mark.parametrize("limit", [_limits.FILES, _limits.UNPACKED, _limits.CONFIGURATION])
+def test_limits_apply_to_both_formats(monkeypatch, name, limit):
+    monkeypatch.setattr(limit, "maximum", 1)
+    with pytest.raises(FleetError, match=limit.text):
+        read_package(str(REAL.with_name(name)))

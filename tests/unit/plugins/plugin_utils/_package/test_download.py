@@ -13,10 +13,12 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import obtain, read_sha256, without_user
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import Checksum, parse_checksum
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import obtain, without_user
 
 BODY = b"the package"
 DIGEST = hashlib.sha256(BODY).hexdigest()
+CHECKSUM = Checksum("sha256", DIGEST)
 URL = "https://mirror.example.com/releases/influxdb_1.4.3_amd64.deb"
 
 
@@ -41,7 +43,7 @@ def files(folder: Path) -> list[str]:
 
 def test_a_download_is_kept_under_its_digest(tmp_path: Path) -> None:
     server = Server(b"the ", b"package")
-    found = obtain(URL, DIGEST, str(tmp_path / "new"), server)
+    found = obtain(URL, CHECKSUM, str(tmp_path / "new"), server)
     assert found.downloaded
     assert Path(found.path).read_bytes() == BODY
     assert files(tmp_path) == [f"new/{DIGEST}/influxdb_1.4.3_amd64.deb"]
@@ -49,21 +51,21 @@ def test_a_download_is_kept_under_its_digest(tmp_path: Path) -> None:
 
 def test_it_is_downloaded_once(tmp_path: Path) -> None:
     server = Server(BODY)
-    first, second = obtain(URL, DIGEST, str(tmp_path), server), obtain(URL, DIGEST, str(tmp_path), server)
+    first, second = obtain(URL, CHECKSUM, str(tmp_path), server), obtain(URL, CHECKSUM, str(tmp_path), server)
     assert (first.path, second.downloaded, server.asked) == (second.path, False, [URL])
 
 
 def test_what_was_damaged_in_the_cache_is_downloaded_again(tmp_path: Path) -> None:
     server = Server(BODY)
-    Path(obtain(URL, DIGEST, str(tmp_path), server).path).write_bytes(b"damaged")
-    found = obtain(URL, DIGEST, str(tmp_path), server)
+    Path(obtain(URL, CHECKSUM, str(tmp_path), server).path).write_bytes(b"damaged")
+    found = obtain(URL, CHECKSUM, str(tmp_path), server)
     assert found.downloaded
     assert Path(found.path).read_bytes() == BODY
 
 
 def test_another_digest_names_both_and_leaves_nothing(tmp_path: Path) -> None:
     with pytest.raises(FleetError) as caught:
-        obtain(URL, DIGEST, str(tmp_path), Server(b"something else"))
+        obtain(URL, CHECKSUM, str(tmp_path), Server(b"something else"))
     assert hashlib.sha256(b"something else").hexdigest() in str(caught.value)
     assert DIGEST in str(caught.value)
     assert files(tmp_path) == []
@@ -71,15 +73,15 @@ def test_another_digest_names_both_and_leaves_nothing(tmp_path: Path) -> None:
 
 def test_a_download_that_breaks_leaves_nothing(tmp_path: Path) -> None:
     with pytest.raises(FleetError, match="connection was lost"):
-        obtain(URL, DIGEST, str(tmp_path), Server(b"the ", breaks=True))
+        obtain(URL, CHECKSUM, str(tmp_path), Server(b"the ", breaks=True))
     assert files(tmp_path) == []
 
 
 def test_a_folder_that_cannot_be_written_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(FleetError) as caught:
-        obtain(URL, DIGEST, str(tmp_path / "file"), Server(BODY))
-    assert "cannot be kept in" in str(caught.value)
+        obtain(URL, CHECKSUM, str(tmp_path / "file"), Server(BODY))
+    assert "cannot be stored in" in str(caught.value)
     assert "fleet_cache_dir" in str(caught.value)
 
 
@@ -95,7 +97,7 @@ def test_a_folder_that_cannot_be_written_is_named(tmp_path: Path) -> None:
     ],
 )
 def test_the_name_of_the_file(tmp_path: Path, url: str, name: str) -> None:
-    assert obtain(url, DIGEST, str(tmp_path), Server(BODY)).path == str(tmp_path / DIGEST / name)
+    assert obtain(url, CHECKSUM, str(tmp_path), Server(BODY)).path == str(tmp_path / DIGEST / name)
 
 
 @pytest.mark.parametrize(
@@ -110,11 +112,18 @@ def test_messages_hold_no_secrets(url: str, expected: str) -> None:
     assert without_user(url) == expected
 
 
-@pytest.mark.parametrize("text", ["", "abc", "g" * 64, DIGEST + "0", "sha256:" + DIGEST])
-def test_what_is_no_sha256_is_refused(text: str) -> None:
-    with pytest.raises(FleetError, match="64 hexadecimal digits"):
-        read_sha256(text)
+@pytest.mark.parametrize("text", ["", "abc", "g" * 64, DIGEST + "0", "sha512:" + DIGEST, "crc32:00"])
+def test_invalid_checksums(text):
+    with pytest.raises(FleetError, match=r"hexadecimal digits|not supported"):
+        parse_checksum(text, "x.deb", None)
 
 
-def test_a_sha256_may_be_in_upper_case() -> None:
-    assert read_sha256(DIGEST.upper()) == DIGEST
+@pytest.mark.parametrize("text", [DIGEST.upper(), f"SHA-256: {DIGEST}\n", f"{DIGEST}  x.deb"])
+def test_checksums_as_people_paste_them(text):
+    assert parse_checksum(text, "x.deb", None) == CHECKSUM
+
+
+@pytest.mark.parametrize("encoding", ["ascii", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("listing", [DIGEST, f"SHA256 (x.deb) = {DIGEST}\r\n", f"# sums\n{DIGEST}  /build/x.deb\n"])
+def test_checksum_files(listing, encoding):
+    assert parse_checksum("sha256:" + URL, "x.deb", lambda url: listing.encode(encoding)) == CHECKSUM

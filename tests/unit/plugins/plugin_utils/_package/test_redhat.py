@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import redhat
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import compression
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import read_package
 
 PACKAGES = Path(__file__).parents[4] / "fixtures" / "packages"
@@ -31,15 +31,15 @@ def test_a_package_of_rpmbuild(how: str) -> None:
 
 
 def test_a_controller_that_cannot_unpack_it_says_what_it_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(redhat, "HAS_ZSTANDARD", False)
-    with pytest.raises(FleetError, match="compressed with zstd, which cannot be read here"):
+    monkeypatch.setattr(compression, "HAS_ZSTANDARD", False)
+    with pytest.raises(FleetError, match="zstandard is missing"):
         read_package(str(PACKAGES / "influxdb-1.4.3-zstd.rpm"))
 
 
 @pytest.mark.parametrize("kept", [50, 1000, 6000, -1])
 def test_a_package_that_was_cut_off(tmp_path: Path, kept: int) -> None:
     (tmp_path / "cut.rpm").write_bytes(REAL.read_bytes()[:kept])
-    with pytest.raises(FleetError, match="is damaged or was cut off"):
+    with pytest.raises(FleetError, match="is damaged or truncated"):
         read_package(str(tmp_path / "cut.rpm"))
 
 
@@ -47,5 +47,5 @@ def test_a_package_with_a_wrong_byte(tmp_path: Path) -> None:
     content = bytearray(REAL.read_bytes())
     content[-100] ^= 1
     (tmp_path / "wrong.rpm").write_bytes(content)
-    with pytest.raises(FleetError, match="another digest"):
+    with pytest.raises(FleetError, match="does not match the digest"):
         read_package(str(tmp_path / "wrong.rpm"))

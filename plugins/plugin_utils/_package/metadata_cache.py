@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What was read of a package, for the runs to come: unpacking one takes half a second, and nothing in it changes under its digest."""
+"""Caches package metadata by digest, because unpacking a package takes half a second."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import de
 _READERS = (_release, deb_rebuild, rpm_file, debian, installer, model, redhat)
 
 
-def remembered(cache_dir: str, digest: str) -> model.Package | None:
-    """Return what was read of the package with this SHA-256; None where that is not known, or not from these readers."""
-    known = read_json(str(_note(cache_dir, digest)))
+def load(cache_dir: str, digest: str) -> model.Package | None:
+    """Return the cached metadata for a SHA-256, or None."""
+    known = read_json(str(_entry(cache_dir, digest)))
     return model.Package(**{**known, "files": tuple(known["files"])}) if known else None
 
 
-def remember(cache_dir: str, package: model.Package) -> None:
-    """Keep what was read, if that can be: without it, it is read again."""
-    note = _note(cache_dir, package.sha256)
+def store(cache_dir: str, package: model.Package) -> None:
+    """Cache the metadata. An unwritable cache is not an error."""
+    entry = _entry(cache_dir, package.sha256)
     with suppress(OSError):
-        note.parent.mkdir(parents=True, exist_ok=True)
-        write_json(str(note), asdict(package))
+        entry.parent.mkdir(parents=True, exist_ok=True)
+        write_json(str(entry), asdict(package))
 
 
-def _note(cache_dir: str, digest: str) -> Path:
-    """Return the file beside the package itself, if that was downloaded."""
+def _entry(cache_dir: str, digest: str) -> Path:
+    """Return the path of the cache entry."""
     return Path(cache_dir, digest, f"read-{_readers()}.json")
 
 
 @cache
 def _readers() -> str:
-    """Return what changes with the code that reads packages: others may find more in them, or understand it in another way."""
+    """Return a digest of the readers' source, so that a change to them invalidates the cache."""
     sources = [Path(str(module.__file__)).read_bytes() for module in _READERS]
     return hashlib.sha256(b"".join(sources)).hexdigest()[:12]

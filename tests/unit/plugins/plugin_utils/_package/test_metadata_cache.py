@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import reading, remembered
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import metadata_cache, reading
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._package.test_debian import REAL
 
 
@@ -33,15 +33,15 @@ def test_another_content_is_another_package(tmp_path: Path, cache: Path) -> None
     damaged = tmp_path / REAL.name
     damaged.write_bytes(REAL.read_bytes()[:-9])
     for _time in range(2):
-        with pytest.raises(FleetError, match="damaged or was cut off"):
+        with pytest.raises(FleetError, match="damaged or truncated"):
             reading.read_package(str(damaged), str(cache))
 
 
 def test_what_other_readers_found_is_not_taken(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    digest = reading.sha256_of(str(REAL))
-    assert remembered.remembered(str(cache), digest)
-    monkeypatch.setattr(remembered, "_readers", lambda: "others")
-    assert remembered.remembered(str(cache), digest) is None
+    digest = reading.digest_of(str(REAL))
+    assert metadata_cache.load(str(cache), digest)
+    monkeypatch.setattr(metadata_cache, "_readers", lambda: "others")
+    assert metadata_cache.load(str(cache), digest) is None
 
 
 def test_a_folder_that_cannot_be_written_is_no_reason_to_fail(tmp_path: Path) -> None:

@@ -1,0 +1,24 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the files that users name on the controller."""
+
+from __future__ import annotations
+
+import os
+
+from ansible import context
+
+
+def find_file(name: str, playbook_dir: str = "") -> str:
+    """Return an absolute path, searching the working directory, then the playbook's directory and its files/.
+
+    Inside an imported playbook, playbook_dir is the collection's, so the playbooks on the command line are searched too. A file
+    that exists nowhere resolves to the working directory.
+    """
+    name = os.path.expanduser(name)
+    playbooks = [path for path in context.CLIARGS.get("args") or () if os.path.isfile(path)]
+    bases = [*(os.path.dirname(os.path.abspath(path)) for path in playbooks), playbook_dir]
+    candidates = [name, *(os.path.join(base, below, name) for base in bases if base for below in ("", "files"))]
+    return os.path.abspath(next(filter(os.path.exists, candidates), name))

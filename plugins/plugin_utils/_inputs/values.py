@@ -1,0 +1,77 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Converts variables that "-e name=value" passes as strings.
+
+Extra variables outrank set_fact, so they are converted where they are used.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from typing import Any
+from urllib.parse import unquote, urlsplit
+
+import yaml
+from ansible.module_utils.common.validation import check_type_dict
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+
+_PACKAGE_OPTIONS = re.compile(r"\{|(file|url|repository|sha256|checksum)=")
+
+
+def as_list(value: Any) -> list[Any]:
+    """Return a list, given one, its JSON or YAML text, or comma-separated items."""
+    if not isinstance(value, str):
+        return list(value) if isinstance(value, Iterable) else [] if value is None else [str(value)]
+    text = value.strip()
+    if text.startswith("[") and text.endswith("]"):
+        return list(_parse(text, "list"))
+    return [item.strip() for item in text.split(",") if item.strip()]
+
+
+def as_dict(value: Any) -> dict[str, Any]:
+    """Return a dictionary, given one, its JSON or YAML text, or key=value pairs."""
+    if not value or isinstance(value, Mapping):
+        return dict(value or {})
+    try:
+        return dict(check_type_dict(value))
+    except (TypeError, ValueError):
+        parsed = _parse(str(value), "dictionary")
+    if not isinstance(parsed, dict):
+        raise _malformed("dictionary")
+    return parsed
+
+
+def _parse(text: str, kind: str) -> Any:
+    """Keep scalars as text: a database may be named 2024 or "no"."""
+    try:
+        return yaml.load("".join(text), yaml.BaseLoader)
+    except yaml.YAMLError:
+        raise _malformed(kind) from None
+
+
+def _malformed(kind: str) -> FleetError:
+    """The value is not quoted, because it may hold a password."""
+    return FleetError(
+        f"A variable is not a valid {kind}", remedy="Pass it as JSON (-e '{\"name\": ...}') or in a file (-e @vars.yml)"
+    )
+
+
+def package_source(value: Any, checksum: str = "") -> dict[str, Any]:
+    """Return the dictionary form of fleet_package, given that form, a path or a URL."""
+    text = value.strip() if isinstance(value, str) else ""
+    source = _location(text) if text and not _PACKAGE_OPTIONS.match(text) else as_dict(text or value)
+    if source and set(source) <= {"deb", "rpm"}:
+        if checksum and len(source) > 1:
+            raise FleetError("One checksum was given for two packages", remedy="Set checksum under deb and under rpm")
+        return {kind: package_source(entry, checksum) for kind, entry in source.items()}
+    return {**source, "checksum": checksum} if source and checksum else source
+
+
+def _location(text: str) -> dict[str, Any]:
+    if text.startswith("file://"):
+        return {"file": unquote(urlsplit(text).path)}
+    return {"url" if "://" in text else "file": text}
