@@ -1,0 +1,56 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Download real CouchDB builds from conda-forge into the lab's cache."""
+
+from __future__ import annotations
+
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from dbfleet_lab.cache import Cache, digest, staged
+from dbfleet_lab.shell import run
+
+OLD, NEW = "3.2.2", "3.3.1"
+BUILDS = {OLD: "h0e767db_3", NEW: "hff322b5_2"}
+RATTLER = "py-rattler==0.30.0"
+# Runs in a temporary virtual environment, so that the lab itself needs only the standard library.
+INSTALL = """
+import asyncio, os, sys, rattler
+
+async def install(spec, prefix):
+    records = await rattler.solve(["conda-forge"], [spec], virtual_packages=rattler.VirtualPackage.detect())
+    await rattler.install(records, prefix, show_progress=False)
+
+asyncio.run(install(*sys.argv[1:]))
+os._exit(0)  # Skip interpreter shutdown, which can race with rattler's threads.
+"""
+# The other libraries (libstdc++, OpenSSL 3, zlib, ncurses) come from the operating system.
+LIBRARIES = ("libmozjs-91.so", "libicuuc.so.??", "libicui18n.so.??", "libicudata.so.??")
+UNUSED = ("www", "docs", "src", "include", "couch_js", "*.o", "*.d", "*.a", "*.cmd", "*.appup", "yielding_c_fun")
+
+
+def fetch(cache: Cache, version: str) -> Path:
+    """Return the directory of a version: `couchdb/` is the release tree, `lib/` belongs on LD_LIBRARY_PATH."""
+    final = cache.part("engines") / "couchdb" / digest([Path(__file__)])
+    with cache.lock("couchdb"):
+        if not final.exists():
+            with staged(final) as target, tempfile.TemporaryDirectory() as scratch:
+                _download(Path(scratch), target)
+    return final / version
+
+
+def _download(scratch: Path, target: Path) -> None:
+    python = str(scratch / "venv/bin/python")
+    run([sys.executable, "-m", "venv", str(scratch / "venv")])
+    run([python, "-m", "pip", "install", "--quiet", RATTLER])
+    for version, build in BUILDS.items():
+        prefix = scratch / version
+        run([python, "-c", INSTALL, f"couchdb =={version} {build}", str(prefix)])
+        shutil.copytree(prefix / "lib/couchdb", target / version / "couchdb", ignore=shutil.ignore_patterns(*UNUSED))
+        (target / version / "lib").mkdir()
+        for pattern in LIBRARIES:
+            (library,) = (prefix / "lib").glob(pattern)
+            shutil.copy(library, target / version / "lib")
