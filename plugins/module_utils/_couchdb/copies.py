@@ -11,10 +11,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import (
-    NODE_LOCAL_ARGUMENTS,
-    api_version,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_LOCAL_ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import PAIR_KEYS, Node, sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection

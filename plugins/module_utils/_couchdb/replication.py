@@ -20,7 +20,8 @@ from threading import Lock
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_TELLS_ALL, SCHEDULER
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_PROXY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import SCHEDULER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import OF_THE_CLUSTER, document_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
@@ -290,7 +291,7 @@ class Replication(object):
             if error.facts["reason"] != "not-found":
                 raise
             return True
-        if self._target.api() < NODE_TELLS_ALL:
+        if self._target.api() < NODE_PROXY:
             return False
         return int(made) > calendar.timegm(time.strptime(job["last_updated"], "%Y-%m-%dT%H:%M:%SZ"))
 

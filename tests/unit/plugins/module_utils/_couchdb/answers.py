@@ -17,7 +17,8 @@ try:
 except ImportError:  # Python 2.7
     from urllib import unquote
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Answer, Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 FIXTURE = os.path.join(

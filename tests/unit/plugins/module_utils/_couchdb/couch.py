@@ -18,7 +18,8 @@ except ImportError:  # Python 2.7
 
     from urlparse import parse_qsl
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Answer, Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import NODE_LOCAL, answer
 

@@ -14,7 +14,8 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import RETRY_PAUSE, Answer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
@@ -67,7 +68,7 @@ UBUNTU = {"couchdb": "Welcome", "version": "1.6.0", "vendor": {"name": "Ubuntu",
 def test_the_release_is_the_vendors_for_cloudant_only(document, product, version, api):
     found = couchdb_client.release(document)
     assert (found["product"], found["version"], found["api"]) == (product, version, document.get("version"))
-    assert couchdb_client.api_version(document) == api
+    assert api_version(document) == api
 
 
 @pytest.mark.parametrize(
@@ -482,7 +483,7 @@ def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
     network = Network(REFUSED, REFUSED, GOOD)
     transport, pauses = transport_over(monkeypatch, network)
     assert transport.ask("GET", "http://db:5984/_all_dbs").code == 200
-    assert len(network.sent) == 3 and pauses == [couchdb_client.RETRY_PAUSE] * 2
+    assert len(network.sent) == 3 and pauses == [RETRY_PAUSE] * 2
 
 
 @pytest.mark.parametrize(

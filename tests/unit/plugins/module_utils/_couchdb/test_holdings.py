@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import database_api, transport
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.holdings import read
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.couch import Couch
 
@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchd
     ],
 )
 def test_every_release_tells_what_it_holds(monkeypatch, version, limit, settings):
-    monkeypatch.setattr(couchdb_client, "AT_ONCE", 2)
+    monkeypatch.setattr(database_api, "DBS_INFO_BATCH", 2)
     couch = Couch("old", version)
     couch.settings = settings
     couch.add("metrics/east").put("a", "1-a").put("b", "2-a", deleted=True)
@@ -60,9 +60,9 @@ def test_a_database_that_cannot_be_read_just_now_is_not_left_out():
 def test_a_job_between_two_states_is_none_yet():
     """apache/couchdb#1000"""
     couch = Couch("new")
-    refusal = couchdb_client.Answer(500, '{"error":"unknown_error","reason":"function_clause","ref":2281022084}')
+    refusal = transport.Answer(500, '{"error":"unknown_error","reason":"function_clause","ref":2281022084}')
     couch._scheduler = lambda names: refusal
     assert couch.client().replication("job") is None
-    couch._scheduler = lambda names: couchdb_client.Answer(500, '{"error":"unknown_error","reason":"badarg"}')
+    couch._scheduler = lambda names: transport.Answer(500, '{"error":"unknown_error","reason":"badarg"}')
     with pytest.raises(Exception, match="badarg"):
         couch.client().replication("job")

@@ -8,7 +8,8 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Answer, Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.views import build
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import Transport, answer
