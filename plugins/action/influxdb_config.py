@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import base64
+import hashlib
 import shlex
 from collections.abc import Sequence
 from typing import Any
@@ -28,6 +29,7 @@ ARGUMENTS: dict[str, Any] = {
     "to_version": {"type": "str", "required": True},
     "environment": {"type": "dict", "default": {}},
     "dest": {"type": "str"},
+    "validate_with": {"type": "str"},
 }
 
 
@@ -90,8 +92,10 @@ class ActionModule(ActionBase):
             "correct what influxd names, and see that the service starts with it",
             quiet=True,
         )
+        changed = bool(options["dest"]) and self._write(options["dest"], merged.text, task_vars)
         return {
-            "changed": bool(options["dest"]) and self._write(options["dest"], merged.text, task_vars),
+            "changed": changed,
+            "candidate": self._candidate(options, merged, changed) if options["dest"] else None,
             "diff": self._diff(options, old, merged),
             "carried": merged.carried,
             "renamed": merged.renamed,
@@ -99,6 +103,17 @@ class ActionModule(ActionBase):
             "unchanged_defaults_that_change": merged.unchanged_defaults_that_change,
             "findings": merged.findings,
         }
+
+    def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
+        """Apply the deprecated option validate_with, unless check mode left the file unwritten."""
+        program, dest = options["validate_with"], options["dest"]
+        validated = bool(program) and not (changed and self._task.check_mode)
+        if validated:
+            advice = ("a configuration that the new version accepts", "correct the node's configuration and run again")
+            warnings = self._ask(program, dest, *advice, quiet=True)
+            if "deprecated" in warnings.lower():
+                raise FleetError(f"{program} reports deprecated settings in {dest}: {mask(warnings.strip())}", *advice)
+        return {"dest": dest, "sha256": hashlib.sha256(merged.text.encode()).hexdigest(), "validated": validated}
 
     @staticmethod
     def _diff(options: dict[str, Any], old: str, merged: Merge) -> dict[str, str]:

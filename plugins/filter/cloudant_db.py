@@ -38,6 +38,7 @@ _value:
 """
 
 FUNCTIONS = {
+    "_deprecated": ("chain", "members"),
     "_cloudant.db": (
         "addresses",
         "changed_security",

@@ -37,6 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
+    "_deprecated": ("package_of", "unproved"),
     "_cleanup": ("cleanup_listing", "cleanup_refusal"),
     "_engine": (
         "batch_sizes",

@@ -37,7 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
-    "_influxdb.node": ("files_of_service",),
+    "_influxdb.arguments": ("files_of_service",),
     "_influxdb_enterprise.balancers": (
         "leaving",
         "left",

@@ -38,6 +38,7 @@ _value:
 """
 
 FUNCTIONS = {
+    "_deprecated": ("behind", "turn"),
     "_influxdb_legacy.node": (
         "absent",
         "address",

@@ -37,7 +37,8 @@ _value:
 """
 
 FUNCTIONS = {
-    "_influxdb_enterprise.moving": ("addresses", "hosts_of"),
+    "_deprecated": ("differences",),
+    "_influxdb_enterprise.moving": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
     "_influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
 }
 

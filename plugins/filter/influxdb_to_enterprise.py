@@ -37,6 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
+    "_deprecated": ("compared_with",),
     "_influxdb_enterprise.moving": (
         "added",
         "addresses",

@@ -64,6 +64,12 @@ options:
       - Where on the node the merged configuration is written, with mode 0600. M(dbfleet.upgrade.influxdb_rehearsal) tries it.
       - Without it nothing is written.
     type: str
+  validate_with:
+    description:
+      - Deprecated. Use M(dbfleet.upgrade.influxdb_rehearsal), which also detects errors that only appear at startup.
+      - Path of the new C(influxd) on the node. The task fails if C(influxd config) rejects O(dest) or reports deprecated settings.
+      - Ignored without O(dest), and in check mode unless O(dest) is already up to date.
+    type: str
 attributes:
   action:
     support: full
@@ -105,6 +111,20 @@ diff:
   description: The node's configuration (before) and the merged one (after), without secrets.
   type: dict
   returned: always
+candidate:
+  description: Deprecated. The merged file on the node. Null without O(dest).
+  type: dict
+  returned: success
+  contains:
+    dest:
+      description: Path of the file.
+      type: str
+    sha256:
+      description: SHA-256 of the merged text. In check mode the file may not exist yet.
+      type: str
+    validated:
+      description: Whether O(validate_with) accepted the file.
+      type: bool
 carried:
   description: The user's values that the merged configuration holds.
   type: list

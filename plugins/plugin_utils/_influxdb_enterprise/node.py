@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster, number
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import arguments as influxdb_arguments
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import PATHS
@@ -254,8 +255,8 @@ def runs(node: Facts, version: str) -> bool:
 def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return how node_swap asks the server, on the node itself, whether it serves. A meta node tells its release to the others only."""
     if node["kind"] == DATA:
-        return influxdb.ready(node, version, timeout)
-    probe = influxdb.ready(node, "", timeout)
+        return influxdb_arguments.ready(node, version, timeout)
+    probe = influxdb_arguments.ready(node, "", timeout)
     # The manual of InfluxDB Enterprise has no /ping for meta nodes.
     status = {**probe, "url": probe["url"].removesuffix("/ping") + "/status"}
     return probe if product(node) == "influxdb_cluster" else status
@@ -266,7 +267,7 @@ def folders(node: Facts) -> list[str]:
     settings = node["settings"]
     return [
         *(settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings),
-        *influxdb.SERVICE_FOLDERS,
+        *influxdb_arguments.SERVICE_FOLDERS,
     ]
 
 
@@ -280,7 +281,11 @@ def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
 
     A release of InfluxDB Enterprise writes the files of the InfluxDB of the same number. All of InfluxDB Cluster are made of InfluxDB 1.8.
     """
-    return influxdb.left_by_new(node, old, new) if node["kind"] == DATA and product(node) != "influxdb_cluster" else []
+    return (
+        influxdb_arguments.left_by_new(node, old, new)
+        if node["kind"] == DATA and product(node) != "influxdb_cluster"
+        else []
+    )
 
 
 def unknown_shards(node: Facts, found: Facts, cluster: Facts) -> list[dict[str, str]]:

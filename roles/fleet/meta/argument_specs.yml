@@ -234,3 +234,34 @@ argument_specs:
       - Reads report.json in O(fleet_report_dir) and writes report.html, report.md and junit.xml beside it.
     options:
       fleet_report_dir: *report_dir
+  package:
+    author: dbfleet contributors
+    short_description: Stage one package on a node (deprecated)
+    description:
+      - Deprecated. Use the entry point C(packages) or C(installer).
+      - Sets C(fleet_staged) to the result of M(dbfleet.upgrade.node_package). For an installer it holds only C(path).
+    options:
+      fleet_stage:
+        description: The package to stage.
+        type: dict
+        required: true
+        options:
+          name: {description: Package name., type: str, required: true}
+          package: {description: Same format as C(fleet_package). Empty to use C(sources)., type: dict, required: true}
+          version: {description: Required version., type: str, required: true}
+          sha256: {description: Required SHA-256. Empty for any., type: str, required: true}
+          sources: {description: Sources on the node. See M(dbfleet.upgrade.node_package)., type: list, elements: str, required: true}
+  copies:
+    author: dbfleet contributors
+    short_description: Clear a backup directory for a new attempt (deprecated)
+    description:
+      - Deprecated. Use M(dbfleet.upgrade.node_copies) with its option C(attempt).
+      - Renames the directory if an earlier attempt used it, and removes it otherwise.
+    options:
+      fleet_copies:
+        description: The backup directory to clear.
+        type: dict
+        required: true
+        options:
+          path: {description: Directory below the state directory., type: path, required: true}
+          attempt: {description: Number of the attempt in this run., type: int, required: true}

@@ -9,7 +9,11 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import arguments as influxdb_arguments
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb_node
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import preflight as influxdb_preflight
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import rollback as influxdb_rollback
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import summaries as influxdb_summaries
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import speaking_against
@@ -132,15 +136,15 @@ def test_an_answer_counts_if_it_is_of_the_release_that_is_wanted(answer: dict[st
 
 
 def test_what_a_rehearsal_quotes_holds_no_secret() -> None:
-    assert influxdb_node.rehearsed({"starts": True, "problem": "", "deprecated": ""}) == ""
+    assert influxdb_preflight.rehearsed({"starts": True, "problem": "", "deprecated": ""}) == ""
     assert (
-        influxdb_node.rehearsed({"problem": "", "deprecated": "deprecated config [cluster]"})
+        influxdb_preflight.rehearsed({"problem": "", "deprecated": "deprecated config [cluster]"})
         == "deprecated config [cluster]"
     )
     told = 'near shared-secret = "hunter2"'
-    assert "hunter2" not in influxdb_node.rehearsed({"problem": told, "deprecated": ""})
+    assert "hunter2" not in influxdb_preflight.rehearsed({"problem": told, "deprecated": ""})
     node = {**known(), "rehearsal": {"problem": told}}
-    found = influxdb_node.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+    found = influxdb_preflight.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
     assert [one["id"] for one in found if "shared-secret" in one["message"]] == ["restart-fails"]
     assert "hunter2" not in str(found)
 
@@ -194,7 +198,7 @@ def test_a_server_without_a_package_is_told_as_that() -> None:
         configured(package=bare), {"reason": "unreachable", "msg": "refused"}, SHARDS, "", WISHES
     )
     assert silent["settings"]["http"]["port"] == 9086
-    found = [one["id"] for one in influxdb_node.preflight(silent, "1.4.3", {}, {"msg": "no version"}, {})]
+    found = [one["id"] for one in influxdb_preflight.preflight(silent, "1.4.3", {}, {"msg": "no version"}, {})]
     assert found == ["package-none", "api-unreachable"]
 
 
@@ -204,7 +208,7 @@ def test_no_answer_is_never_taken_for_one(answer: dict[str, Any] | None) -> None
     assert node["api"]["reached"] is False
     found = {
         one["id"]
-        for one in influxdb_node.preflight(
+        for one in influxdb_preflight.preflight(
             node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}
         )
     }
@@ -213,7 +217,8 @@ def test_no_answer_is_never_taken_for_one(answer: dict[str, Any] | None) -> None
 
 def test_a_sound_node_has_no_findings() -> None:
     assert (
-        influxdb_node.preflight(known(), "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}) == []
+        influxdb_preflight.preflight(known(), "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+        == []
     )
 
 
@@ -233,28 +238,30 @@ def test_a_sound_node_has_no_findings() -> None:
 def test_what_speaks_against_the_upgrade_is_found(
     merged: dict[str, Any], way_back: dict[str, Any], expected: str
 ) -> None:
-    assert [one["id"] for one in influxdb_node.preflight(known(), "1.4.3", {}, merged, way_back)] == [expected]
+    assert [one["id"] for one in influxdb_preflight.preflight(known(), "1.4.3", {}, merged, way_back)] == [expected]
 
 
 def test_a_package_that_the_node_fetches_itself_is_merged_later() -> None:
-    found = influxdb_node.preflight(known(), "1.4.3", {}, {"skipped": True}, {"source": "cache", "version": "1.3.9-1"})
+    found = influxdb_preflight.preflight(
+        known(), "1.4.3", {}, {"skipped": True}, {"source": "cache", "version": "1.3.9-1"}
+    )
     assert found == []
 
 
 def test_a_node_at_the_target_is_only_asked_whether_it_is_well() -> None:
     node = influxdb_node.asked(configured(), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
-    assert influxdb_node.preflight(node, "1.4.3", {}, {"skipped": True}, {"skipped": True}) == []
+    assert influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, {"skipped": True}) == []
     lost = influxdb_node.asked(configured(package={**LOOK["package"], "upstream": "1.4.3"}), None, SHARDS, "", WISHES)
-    assert [one["id"] for one in influxdb_node.preflight(lost, "1.4.3", {}, {"skipped": True}, {"skipped": True})] == [
-        "api-unreachable"
-    ]
+    assert [
+        one["id"] for one in influxdb_preflight.preflight(lost, "1.4.3", {}, {"skipped": True}, {"skipped": True})
+    ] == ["api-unreachable"]
 
 
 @pytest.mark.parametrize(("target", "expected"), [("1.4.3", []), ("1.8.10", ["swap-unfinished"])])
 def test_an_interrupted_change_is_finished_or_undone_first(target: str, expected: list[str]) -> None:
     node = influxdb_node.asked(configured(state=state(swap=DIED)), None, SHARDS, "", WISHES)
     assert [
-        one["id"] for one in influxdb_node.preflight(node, target, {}, {"skipped": True}, {"skipped": True})
+        one["id"] for one in influxdb_preflight.preflight(node, target, {}, {"skipped": True}, {"skipped": True})
     ] == expected
 
 
@@ -269,7 +276,7 @@ def trapped(given: str = "0.11.1", meta: bool = False) -> dict[str, Any]:
 
 def found_on(node: dict[str, Any]) -> list[str]:
     given = {"source": "file", "version": "0.11.1-1"}
-    return [one["id"] for one in influxdb_node.preflight(node, "1.4.3", {}, {"skipped": True}, given)]
+    return [one["id"] for one in influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, given)]
 
 
 def test_a_newer_release_over_raft_db_is_planned_from_the_old_one_whose_package_is_given() -> None:
@@ -315,17 +322,17 @@ def test_what_stops_an_upgrade_is_said_with_what_to_do() -> None:
 def test_copies_of_lost_metadata_are_named() -> None:
     findings = [{"id": "metastore-lost", "message": "m"}, {"id": "x", "message": "y"}]
     found = {"files": [{"path": f"/srv/{number}"} for number in range(7)]}
-    assert [one["message"] for one in influxdb_node.with_copies(findings, found)] == [
+    assert [one["message"] for one in influxdb_preflight.with_copies(findings, found)] == [
         "m. Copies of metadata may be: /srv/0, /srv/1, /srv/2, /srv/3, /srv/4",
         "y",
     ]
-    assert "No copy of it was found" in influxdb_node.with_copies(findings, {"files": []})[0]["message"]
+    assert "No copy of it was found" in influxdb_preflight.with_copies(findings, {"files": []})[0]["message"]
 
 
 @pytest.mark.parametrize(("kind", "backup"), [("metadata", 20), ("legacy", 5320), ("none-acknowledged", 20)])
 def test_the_disk_that_is_needed(kind: str, backup: int) -> None:
     node = influxdb_node.asked(configured(), ANSWER, SHARDS, "", {**WISHES, "backup_kind": kind})
-    assert influxdb_node.disk_needed(node, {"size": 100, "installed_size": 400}) == 1000 + backup
+    assert influxdb_summaries.disk_needed(node, {"size": 100, "installed_size": 400}) == 1000 + backup
 
 
 def test_a_release_that_no_repository_offers_is_found() -> None:
@@ -334,15 +341,17 @@ def test_a_release_that_no_repository_offers_is_found() -> None:
         "why": "The package cannot be had",
         "msg": "The package cannot be had. ...",
     }
-    found = influxdb_node.preflight(known(), "1.4.3", offer, {"skipped": True}, {"source": "cache", "version": "1.3.9"})
+    found = influxdb_preflight.preflight(
+        known(), "1.4.3", offer, {"skipped": True}, {"source": "cache", "version": "1.3.9"}
+    )
     assert [(one["id"], one["message"]) for one in found] == [("package-repository", "The package cannot be had")]
 
 
 def test_the_planner_gets_what_it_compares() -> None:
     package = {"name": "influxdb", "version": "1.4.3", "arch": "amd64", "sha256": "ab", "size": 7}
-    facts = influxdb_node.summary(known(), {**package, "path": "/x.deb", "source": "file"}, "east", 2)
+    facts = influxdb_summaries.summary(known(), {**package, "path": "/x.deb", "source": "file"}, "east", 2)
     assert facts["package"] == package
-    assert influxdb_node.summary(known(), {}, "east", 2) == {
+    assert influxdb_summaries.summary(known(), {}, "east", 2) == {
         "product": "influxdb",
         "package": None,
         "version": "1.3.9",
@@ -359,16 +368,16 @@ def test_the_planner_gets_what_it_compares() -> None:
 @pytest.mark.parametrize(("answer", "unproved"), [(None, []), (ANSWER, [{"id": "influxdb-1.3.8-1.3.9", "since": 1.0}])])
 def test_a_node_that_is_silent_or_not_proved_has_to_be_verified(answer: Any, unproved: list[Any]) -> None:
     node = influxdb_node.asked(configured(state=state(unproved=unproved)), answer, SHARDS, "", WISHES)
-    assert not influxdb_node.summary(node, {}, "", 0)["verified"]
+    assert not influxdb_summaries.summary(node, {}, "", 0)["verified"]
 
 
 def test_a_full_backup_has_to_hold_what_is_on_disk() -> None:
-    assert influxdb_node.expected_shards(known()) == [{"database": "metrics", "policy": "autogen", "id": 1}]
-    assert influxdb_node.databases(known()) == ["metrics"]
+    assert influxdb_arguments.expected_shards(known()) == [{"database": "metrics", "policy": "autogen", "id": 1}]
+    assert influxdb_arguments.databases(known()) == ["metrics"]
 
 
 def test_the_files_of_the_service_are_named_once() -> None:
-    assert influxdb_node.files_of_service(known()) == [
+    assert influxdb_arguments.files_of_service(known()) == [
         "/srv/influxdb.toml",
         "/srv/meta",
         "/etc/default/influxdb",
@@ -377,7 +386,7 @@ def test_the_files_of_the_service_are_named_once() -> None:
 
 
 def test_the_node_itself_is_asked_whether_it_is_ready() -> None:
-    assert influxdb_node.ready(known(), "1.4.3", 60) == {
+    assert influxdb_arguments.ready(known(), "1.4.3", 60) == {
         "url": "http://127.0.0.1:9086/ping",
         "version": "1.4.3",
         "timeout": 60,
@@ -385,10 +394,10 @@ def test_the_node_itself_is_asked_whether_it_is_ready() -> None:
     secure = influxdb_node.configured(
         LOOK, slurped(b'[http]\nhttps-enabled = true\nhttps-certificate = "/etc/ssl/i.pem"\n'), "/srv/influxdb.toml"
     )
-    probe = influxdb_node.ready(secure, "1.4.3", 60)
+    probe = influxdb_arguments.ready(secure, "1.4.3", 60)
     assert (probe["url"], probe["certificate"]) == ("https://127.0.0.1:8086/ping", "/etc/ssl/i.pem")
     of_ipv6 = influxdb_node.configured(LOOK, slurped(b'[http]\nbind-address = "[::1]:8086"\n'), "/srv/influxdb.toml")
-    assert influxdb_node.ready(of_ipv6, "1.4.3", 60)["url"] == "http://[::1]:8086/ping"
+    assert influxdb_arguments.ready(of_ipv6, "1.4.3", 60)["url"] == "http://[::1]:8086/ping"
 
 
 @pytest.mark.parametrize(
@@ -403,7 +412,7 @@ def test_the_last_change_is_the_one_that_brought_the_release(backups: list[str],
     node = influxdb_node.asked(
         configured(state=state(backups=backups)), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES
     )
-    assert (influxdb_node.kept(node)["last"] or {}).get("id") == last
+    assert (influxdb_rollback.kept(node)["last"] or {}).get("id") == last
 
 
 UP = {"steps": [{"name": "stop"}], "notes": ["one"], "downtime": 0.5, "error": "", "outcome": "swapped"}
@@ -434,7 +443,7 @@ def test_which_releases_have_a_raft_db(version: str, expected: bool) -> None:
 
 def test_the_swap_gets_the_proved_backup_and_the_user_of_the_service() -> None:
     note = {"attempt": "attempt-2", "file": "meta.00", "sha256": "ab", "raft_sha256": "cd", "taken_at": 1}
-    facts = influxdb_node.metastore(known(), note, "/b/metastore", "/usr/bin/influxd")
+    facts = influxdb_arguments.metastore(known(), note, "/b/metastore", "/usr/bin/influxd")
     assert facts["backup"] == "/b/metastore/attempt-2/meta.00"
     assert (facts["sha256"], facts["raft_sha256"], facts["program"]) == ("ab", "cd", "/usr/bin/influxd")
     assert (facts["owner"], facts["group"]) == ("influxdb", "influxdb")
@@ -459,7 +468,7 @@ def metadata(*names: str, shards: tuple[int, ...] = (1,)) -> dict[str, Any]:
     ],
 )
 def test_what_the_way_back_would_lose_has_to_be_accepted(now: dict[str, Any], lost: str | None) -> None:
-    found = influxdb_node.lost_on_the_way_back(metadata("a"), now, "0.11.1")
+    found = influxdb_rollback.lost_on_the_way_back(metadata("a"), now, "0.11.1")
     assert [(one["id"], one["severity"], lost in one["message"]) for one in found if lost] == (
         [("metadata-since", "blocker", True)] if lost else []
     )
@@ -490,7 +499,7 @@ def test_a_downtime_that_nobody_measured_is_called_so(seconds: float | None, tol
 def test_the_comparison_says_how_much_was_compared(level: str, changes: dict[str, Any], sentence: str) -> None:
     before = {"level": level, "totals": {"values": 9, "series": 3, "databases": 1}}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": [], **changes}
-    record = influxdb_node.compared(before, result)
+    record = influxdb_summaries.compared(before, result)
     assert (record["sentence"], record["skipped"]) == (sentence, changes.get("skipped", []))
     assert record["method"] == ("query" if changes.get("verified_values") else "counts")
     assert len(record["differences"]) == result["difference_count"]
@@ -504,15 +513,15 @@ def test_the_change_of_the_configuration_is_a_unified_diff() -> None:
         "unchanged_defaults_that_change": [{"key": "x", "old": 1, "new": 2}],
         "diff": {"before": "a = 1\n", "after": "a = 2\n", "before_header": "old", "after_header": "new"},
     }
-    assert influxdb_node.config_summary(merged)["diff"].splitlines() == [
+    assert influxdb_summaries.config_summary(merged)["diff"].splitlines() == [
         "--- old",
         "+++ new",
         "@@ -1 +1 @@",
         "-a = 1",
         "+a = 2",
     ]
-    assert influxdb_node.config_summary(merged)["defaults"] == [{"key": "x", "old": 1, "new": 2}]
-    assert influxdb_node.config_summary({"skipped": True}) == {}
+    assert influxdb_summaries.config_summary(merged)["defaults"] == [{"key": "x", "old": 1, "new": 2}]
+    assert influxdb_summaries.config_summary({"skipped": True}) == {}
 
 
 @pytest.mark.parametrize(
@@ -531,7 +540,7 @@ def test_what_the_old_release_would_misread_is_moved_away_on_the_way_back(
     old: str, new: str, expected: list[str]
 ) -> None:
     node = {"settings": {"data_dir": "/srv/data", "wal_dir": "/srv/wal"}}
-    found = influxdb_node.left_by_new(node, old, new)
+    found = influxdb_arguments.left_by_new(node, old, new)
     assert [f"{one['folder']} {one['pattern']}" for one in found] == expected
 
 
@@ -552,7 +561,7 @@ def test_a_change_that_was_never_proved_is_looked_at_again(runs: str, direction:
     node = influxdb_node.asked(
         configured(state=state(unproved=[LOSS])), {**ANSWER, "version": runs}, SHARDS, "", WISHES
     )
-    found = influxdb_node.unproved(node, direction)
+    found = influxdb_rollback.unproved(node, direction)
     assert found == ({**LOSS, "source": "1.3.9", "target": "1.8.10"} if expected else {})
 
 
@@ -579,5 +588,5 @@ def test_a_service_that_would_not_start_again_as_it_runs_is_not_touched(
 ) -> None:
     service = {**LOOK["service"], "restart": {"prevented": prevented, "differs": differs}}
     node = influxdb_node.asked(configured(service=service), ANSWER, SHARDS, "", WISHES)
-    found = influxdb_node.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+    found = influxdb_preflight.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
     assert [(one["id"], one["severity"]) for one in found if one["id"].startswith("restart")] == expected

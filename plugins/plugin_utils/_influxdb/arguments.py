@@ -1,0 +1,94 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Builds the arguments of the backup and swap modules for an InfluxDB node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import local_url
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
+
+Facts = Mapping[str, Any]
+
+ADDITIONS = (
+    ((1, 5), "data_dir", "*/_series"),
+    ((1, 5), "wal_dir", "*/_series"),
+    ((1, 11), "data_dir", "*/*/*/fields.idx*"),
+)
+"""What a release adds to the data, or writes in another way, and earlier ones misread without a word: release, folder, pattern.
+
+Up to 1.4, the parts 00 to 07 of a database's series file are taken for its shards 0 to 7, which hides these. From 1.11,
+part of the field index is in a file of its own. Both are rebuilt from the data. For tsi1 indexes, see indexes.py.
+"""
+
+
+SERVICE_FOLDERS = ("/var/log/influxdb",)
+"""Folders that the package's scripts give to the user influxdb, beside those of the data."""
+
+
+def metastore(node: Facts, note: Facts, folder: str, program: str) -> dict[str, str]:
+    """Return what node_swap has to know of the metastore: note is that of the proved backup in the folder."""
+    settings, service = node["settings"], node["service"]
+    return {
+        **{name: settings[name] for name in ("meta_dir", "data_dir", "wal_dir")},
+        "backup": f"{folder}/{note['attempt']}/{note['file']}",
+        **{name: note[name] for name in ("sha256", "raft_sha256")},
+        "program": program,
+        "owner": str(service["user"]),
+        "group": str(service["group"]),
+    }
+
+
+def conversion(node: Facts, program: str) -> dict[str, str]:
+    """Return what node_swap has to know to convert shards, or to put their former files back."""
+    return {"data_dir": node["settings"]["data_dir"], "wal_dir": node["settings"]["wal_dir"], "program": program}
+
+
+def expected_shards(node: Facts) -> list[dict[str, Any]]:
+    """Return the shards that a full backup has to hold: those of the server that are on disk, without _internal."""
+    on_disk = {shard["id"] for shard in node["shards"]["shards"]}
+    return [
+        {"database": shard["database"], "policy": shard["policy"], "id": shard["id"]}
+        for shard in node["server"]["shards"]
+        if shard["database"] != "_internal" and shard["id"] in on_disk
+    ]
+
+
+def databases(node: Facts) -> list[str]:
+    """Return the names of the databases to back up."""
+    return [one["name"] for one in node["server"]["metadata"]["databases"] if one["name"] != "_internal"]
+
+
+def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
+    """Return what node_swap has to move away on the way back from the release new to old."""
+    passed = [(folder, pattern) for since, folder, pattern in ADDITIONS if release(old) < since <= release(new)]
+    return [{"folder": node["settings"][folder], "pattern": pattern} for folder, pattern in dict.fromkeys(passed)]
+
+
+def folders(node: Facts) -> list[str]:
+    """Return the folders whose owner and mode have to outlast the installation of a package."""
+    return [*(node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")), *SERVICE_FOLDERS]
+
+
+def files_of_service(node: Facts) -> list[str]:
+    """Return the files and folders that make up the service beside its data: they are copied before an upgrade."""
+    service = node["service"]
+    paths = [
+        node["config_path"],
+        node["settings"]["meta_dir"],
+        *service["environment_files"],
+        *service["unit_files"],
+        *service["scripts"],
+    ]
+    return list(dict.fromkeys(paths))
+
+
+def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
+    """Return how node_swap asks this node's server, on the node itself, whether it serves this version."""
+    http = node["settings"]["http"]
+    probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}
+    return {**probe, "certificate": http["certificate"]} if http["https"] else probe

@@ -1,0 +1,86 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Determines which changes of an InfluxDB node can be rolled back or are unverified, and what a rollback loses."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    recovery,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+Facts = Mapping[str, Any]
+
+
+def kept(node: Facts, restores: bool = False) -> dict[str, Any]:
+    """Return the changes that a rollback or recovery can undo.
+
+    A rollback that failed its verification can be repeated to restore the snapshot.
+    """
+    found = recovery(node, SWAP_ID)
+    change = _unverified(node) if restores and not found["unfinished"] else {}
+    if change and same(change["source"], node["version"]):
+        found["unfinished"] = {key: change[key] for key in ("id", "source", "target")}
+    return found
+
+
+def unproved(node: Facts, direction: str, restores: bool = False) -> dict[str, Any]:
+    """Return the oldest change that was never verified: id, since, source and target; {} if there is none.
+
+    A change that this run finishes or rolls back is verified as part of that.
+    """
+    change = _unverified(node)
+    is_undone = change and direction == "rollback" and (restores or same(change["target"], node["version"]))
+    return {} if node["resume"] or not node.get("server") or is_undone else change
+
+
+def _unverified(node: Facts) -> dict[str, Any]:
+    changes = ({**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"])))
+    return next(changes, {})
+
+
+def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[dict[str, str]]:
+    """Return the finding about metadata that was made since the upgrade: the old release goes on with that of before.
+
+    before and now are results of influxdb_metastore_info.
+    """
+    made = [thing for thing in _things(now) if thing not in _things(before)]
+    if not made:
+        return []
+    more = f" and {len(made) - 5} more" if len(made) > 5 else ""
+    return [
+        finding(
+            "metadata-since",
+            "blocker",
+            f"Since the upgrade there are: {', '.join(made[:5])}{more}. {source} goes on with the metadata from before it",
+            "save what is needed of it first, for example with influx_inspect export; then put metadata-since into fleet_accept."
+            " Shards that are new are moved beside the data folder (.dbfleet-aside)",
+        )
+    ]
+
+
+def _things(metadata: Facts) -> list[str]:
+    """Return everything that a metastore knows by name, and its shards by number; the server's own database is nobody's."""
+    found = [f"user {user['name']}" for user in metadata["users"]]
+    for database in metadata["databases"]:
+        name = database["name"]
+        if name == "_internal":
+            continue
+        found.append(f"database {name}")
+        found += [f"continuous query {name}.{query['name']}" for query in database["continuous_queries"]]
+        for policy in database["retention_policies"]:
+            found.append(f"retention policy {name}.{policy['name']}")
+            found += [f"subscription {name}.{policy['name']}.{one['name']}" for one in policy["subscriptions"]]
+            found += [
+                f"shard {shard} of {name}.{policy['name']}"
+                for group in policy["shard_groups"]
+                for shard in group["shards"]
+            ]
+    return found

@@ -1,0 +1,68 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Summarizes an InfluxDB node for the plan and the report."""
+
+from __future__ import annotations
+
+import difflib
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import backup_bytes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    package_facts,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
+
+Facts = Mapping[str, Any]
+
+
+def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, Any]:
+    """Return the node as the engine's planner reads it. package is the result of fleet_package."""
+    return {
+        "product": "influxdb",
+        "version": node["version"],
+        "verified": bool(node["server"]) and not node["state"]["unproved"],
+        "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
+        "package_manager": node["package"].get("manager") or "",
+        "package": package_facts(package),
+        "cluster": cluster,
+        "rank": rank,
+        "state_dir_free": node["disk"]["state_dir"]["free"],
+        "disk_needed": disk_needed(node, package),
+    }
+
+
+def disk_needed(node: Facts, package: Facts) -> int:
+    """Return the bytes that an upgrade takes below the state folder, at its peak.
+
+    The new package and its unpacked files, and as much again for the old one, which may have to be remade from its
+    installed files; and the backup.
+    """
+    if node["resume"]:
+        return 0
+    packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
+    return packages + (backup_bytes(node["backup_kind"], node["shards"]) if node.get("shards") else 0)
+
+
+def compared(before: Facts, result: Facts) -> dict[str, Any]:
+    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
+    return query_record(before, result)
+
+
+def config_summary(merged: Facts) -> dict[str, Any]:
+    """Return what the report says about the configuration; empty where it was not merged."""
+    if "diff" not in merged:
+        return {}
+    diff = merged["diff"]
+    lines = difflib.unified_diff(
+        diff["before"].splitlines(),
+        diff["after"].splitlines(),
+        diff["before_header"],
+        diff["after_header"],
+        lineterm="",
+    )
+    told = {key: merged[key] for key in ("carried", "renamed", "dropped")}
+    return {**told, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}

@@ -1,0 +1,31 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Deprecated entry point: use packages or installer.
+- name: Read the package on the controller
+  dbfleet.upgrade.fleet_package:
+    package: "{{ fleet_stage.package }}"
+    cache_dir: "{{ fleet_cache_dir }}"
+  register: __fleet_given
+  when: fleet_stage.package | length > 0
+
+- name: Stage the installer
+  ansible.builtin.include_tasks: installer.yml
+  vars:
+    fleet_packages: {new: "{{ __fleet_given }}"}
+  when: __fleet_given.manager | default('') == 'installer'
+
+- name: Stage the package
+  dbfleet.upgrade.node_package:
+    name: "{{ fleet_stage.name }}"
+    version: "{{ fleet_stage.version }}"
+    dest: "{{ fleet_state_dir }}/stage"
+    src: "{{ __fleet_given.path | default(omit) }}"
+    sources: "{{ fleet_stage.sources }}"
+    sha256: "{{ __fleet_given.sha256 | default(fleet_stage.sha256) or omit }}"
+  register: __fleet_staged
+  when: __fleet_given.manager | default('') != 'installer'
+
+- name: Record the staged file
+  ansible.builtin.set_fact:
+    fleet_staged: "{{ {'path': fleet_installer} if __fleet_staged is skipped else __fleet_staged }}"

@@ -1,0 +1,85 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs a release's own code to write its stored formats: plan, reports, fingerprints and state directories.
+
+release.py starts this with the release importable as the collection. The inputs are in tests/fixtures/released.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from importlib import import_module
+from pathlib import Path
+
+from dbfleet_lab.influxd import Influxd, default_binary
+
+COLLECTION = "ansible_collections.dbfleet.upgrade"
+
+
+def released(name):
+    return import_module(f"{COLLECTION}.{name}")
+
+
+def run_module(name, **arguments):
+    command = [sys.executable, "-m", f"{COLLECTION}.plugins.modules.{name}"]
+    return json.loads(subprocess.check_output(command, input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True))
+
+
+def write_plan_and_reports(tree, dest, scratch):
+    inputs = json.loads((dest.parent / "fleet.json").read_text())
+    released("plugins.action.fleet_plan")._planned({**inputs, "saved": None, "dest": str(scratch / "plan.json")}, False)
+    shutil.copyfile(scratch / "plan.json", dest / "plan.json")
+    for name in ("green", "mixed", "rollback"):
+        inputs = json.loads((tree / "tests/fixtures/report" / f"{name}.json").read_text())
+        released("plugins.action.fleet_report")._reported({**inputs, "source": None, "dest": str(scratch)}, False)
+        (dest / f"report-{name}.json").write_text(json.dumps(json.loads((scratch / "report.json").read_text())) + "\n")
+
+
+def write_fingerprints(dest, scratch):
+    with Influxd(Path(tempfile.mkdtemp(dir=scratch)), default_binary()) as server:
+        server.query("CREATE DATABASE db")
+        server.write("db", (dest.parent / "points.txt").read_text())
+        for level in ("series", "points"):
+            result = run_module("influxdb_fingerprint", host=server.host, port=server.port, level=level)
+            (dest / f"fingerprint-{level}.json").write_text(json.dumps(result["fingerprint"]) + "\n")
+    legacy = released("tests.unit.plugins.modules.test_influxdb_legacy_fingerprint")
+    simulator = legacy.Running(tempfile.mkdtemp(dir=scratch), "0.7.3")
+    legacy.fill(simulator)
+    (dest / "fingerprint-legacy.json").write_text(json.dumps(simulator.fingerprint()["fingerprint"]) + "\n")
+    simulator.stop()
+
+
+def write_nodes(tree, dest, scratch):
+    """Archive the unit tests' fake node after a finished swap, and after one that was killed while the service was down."""
+    module = "_swap.test_forward" if (tree / "plugins/module_utils/_swap").is_dir() else "test_swap"
+    swaps = released(f"tests.unit.plugins.module_utils.{module}")
+    for name, failing in (("finished", {}), ("interrupted", {"start": swaps.Killed()})):
+        host = swaps.Host(tempfile.mkdtemp(dir=scratch))
+        host.failing = failing
+        state = {"state_dir": host.path("state"), "run_id": "released"}
+        run_module("node_lock", **state, target=swaps.NEW, path="influxdb", user="ops", controller={"host": "ci"})
+        run_module("node_journal", **state, phase="upgrade", state="started")
+        assert swaps.killed_swap(host, None, run="released") == bool(failing)
+        host.put(
+            "host.json", json.dumps({key: getattr(host, key) for key in ("folder", "version", "running", "wanted")})
+        )
+        with tarfile.open(dest / f"node-{name}.tar.gz", "w:gz") as archive:
+            archive.add(host.folder, ".")
+
+
+def main(tree, dest):
+    with tempfile.TemporaryDirectory() as scratch:
+        write_plan_and_reports(tree, dest, Path(scratch))
+        write_fingerprints(dest, scratch)
+        write_nodes(tree, dest, scratch)
+
+
+if __name__ == "__main__":
+    main(*map(Path, sys.argv[1:]))

@@ -1,0 +1,100 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Files that released code wrote still work. tests/engine/test_released_fingerprints.py covers InfluxDB 1.x fingerprints."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from ansible.playbook.task import Task
+
+from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan, fleet_report
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
+
+RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
+pytestmark = pytest.mark.parametrize(
+    "release", sorted(file.parent for file in RELEASED.glob("*/interface.txt")), ids=lambda path: path.name
+)
+
+
+def run_action(plugin, **arguments):
+    task = Task()
+    task.args, task.check_mode, task.async_val = arguments, False, 0
+    action = plugin.ActionModule(task, SimpleNamespace(_shell=SimpleNamespace(tmpdir=None)), None, None, None, None)
+    result = action.run(task_vars={})
+    assert not result.get("failed"), result
+    return result
+
+
+def test_a_saved_plan_admits_the_same_fleet_only(release):
+    inputs = {**json.loads((RELEASED / "fleet.json").read_text()), "saved": str(release / "plan.json")}
+    assert run_action(fleet_plan, **inputs)["verdict"] == "go"
+    inputs["nodes"][0]["package"]["sha256"] = "b" * 64
+    assert run_action(fleet_plan, **inputs)["verdict"] == "refused"
+
+
+@pytest.mark.parametrize("name", ["green", "mixed", "rollback"])
+def test_a_report_renders(release, name, tmp_path):
+    source = release / f"report-{name}.json"
+    stored = json.loads(source.read_text())
+    result = run_action(fleet_report, source=str(source), dest=str(tmp_path))
+    assert result["ok"] == stored["ok"]
+    for form in ("html", "markdown", "junit"):
+        assert stored["nodes"][0]["name"] in Path(result[form]).read_text()
+
+
+def test_a_legacy_fingerprint_is_a_usable_baseline(release, tmp_path):
+    baseline = json.loads((release / "fingerprint-legacy.json").read_text())
+    server = legacy.Running(tmp_path, "0.7.3")
+    try:
+        assert server.compare(baseline)["differences"]
+        legacy.fill(server)
+        assert server.compare(baseline)["differences"] == []
+    finally:
+        server.stop()
+
+
+def unpack_node(archive, directory, monkeypatch):
+    """Return the recorded fake node, with the paths in its state adapted to its new directory."""
+    host = swaps.watched(swaps.Host(str(directory)), monkeypatch)
+    subprocess.run(["tar", "--no-same-owner", "-xpf", archive, "-C", directory], check=True)
+    recorded = json.loads(host.get("host.json"))
+    origin = recorded.pop("folder")
+    vars(host).update(recorded)
+    for file in directory.glob("state/**/*.json"):
+        file.write_text(file.read_text().replace(origin, str(directory)))
+    for copy in list(directory.glob(f"state/**{origin}")):
+        os.renames(copy, str(copy).replace(origin, str(directory)))
+    return host
+
+
+@pytest.mark.parametrize("name", ["finished", "interrupted"])
+def test_the_state_directory_is_read(release, name, tmp_path, monkeypatch):
+    state = node.state(unpack_node(release / f"node-{name}.tar.gz", tmp_path, monkeypatch).path("state"))
+    assert (state["lock"]["run_id"], state["lock"]["target"]) == ("released", swaps.NEW)
+    assert state["journal"]["last"]["phase"] == "upgrade"
+    assert state["backups"] == [state["swap"]["id"]] == ["influxdb-1.3.9-1.4.3"]
+    assert bool(state["swap"]["finished"]) == (name == "finished")
+
+
+@pytest.mark.parametrize(
+    ("name", "state", "version", "config"),
+    [
+        ("finished", "restored", swaps.OLD, "old"),
+        ("interrupted", "restored", swaps.OLD, "old"),
+        ("interrupted", "swapped", swaps.NEW, "new"),
+    ],
+)
+def test_a_swap_is_resumed_or_rolled_back(release, name, state, version, config, tmp_path, monkeypatch):
+    host = unpack_node(release / f"node-{name}.tar.gz", tmp_path, monkeypatch)
+    result = swaps.swap(host, state=state)
+    assert (result["outcome"], host.running, host.get("etc/influxdb.conf")) == (state, version, config), result
