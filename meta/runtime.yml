@@ -41,6 +41,8 @@ action_groups:
     - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
+    - influxdb_join
+    - influxdb_join_info
     - influxdb_legacy_fingerprint
     - influxdb_legacy_info
     - influxdb_metadata

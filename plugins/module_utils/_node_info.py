@@ -39,7 +39,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECRET_SETTING = re.compile(
-    r"""((?:password|secret|token)[\w.-]*["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""", re.IGNORECASE
+    r"""((?:password|secret|token|license-key)[\w.-]*["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""", re.IGNORECASE
 )
 """In TOML and JSON; what is not in quotes is a number or a yes or no."""
 UNMASKABLE = ("\0", '"""', "'''")

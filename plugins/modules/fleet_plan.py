@@ -43,6 +43,7 @@ options:
       - C(unfinished) and C(last) are the changes of the node that can be undone, the one that did not end and the last one that did,
         each a dictionary with C(id), C(source) and C(target). They matter only where O(options.direction) is not V(upgrade).
         With C(one_way) (boolean, false if missing), nothing leads back any more, and the change is finished instead.
+      - C(path) (string) selects a path by id if the role has several for the same versions.
       - C(moved) (boolean, false if missing) says that its data has moved into another cluster already, so that nothing is left to be done.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list

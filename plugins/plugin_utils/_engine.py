@@ -188,6 +188,7 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
         "accept": accepted_ids(facts["fleet_wish"]["accept"]),
         "package": node.get("package"),
         "role": facts.get("fleet_role") or "",
+        "path": node.get("path") or "",
         "unfinished": kept.get("unfinished"),
         "last": kept.get("last"),
         "rollback_removed": _rollback_removed(facts, node.get("version") or ""),
@@ -214,7 +215,9 @@ def _rollback_removed(facts: Mapping[str, Any], version: str) -> bool:
     return any(change.count("-") == 2 and change.endswith(f"-{release_number(version)}") for change in removed)
 
 
-def role_of(seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]]) -> str:
+def role_of(
+    seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]], direction: str = "", groups: Sequence[str] = ()
+) -> str:
     """Return the role of a node: of the run or the change that was cut off here, else of the first product that is installed.
 
     Empty where none is. seen is the result of node_info for all products. What was cut off may have left its product uninstalled, and
@@ -224,7 +227,14 @@ def role_of(seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]]) -> s
     lock = state["lock"] or {}
     packages = [one["package"] for one in (seen["node"], *seen["others"])]
     installed = [str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_one(one, package)]
-    return str(lock.get("path") or _role_of_change(state) or next(iter(installed), ""))
+    joining = _role_of_join(state.get("join") or {}, direction, groups)
+    return str(lock.get("path") or _role_of_change(state) or joining or next(iter(installed), ""))
+
+
+def _role_of_join(join: Mapping[str, Any], direction: str, groups: Sequence[str]) -> str:
+    """A server that joined a cluster rolls back to InfluxDB OSS, unless the inventory now lists it as a cluster node."""
+    is_undone = join.get("phase") == "joined" and direction == "rollback" and "influxdb_enterprise" not in groups
+    return "influxdb_to_enterprise" if is_undone or (join and not join["finished"]) else ""
 
 
 def _role_of_change(state: Mapping[str, Any]) -> str:

@@ -24,7 +24,7 @@ except ImportError:
     HAS_TOMLKIT = False
 
 _SECRET = re.compile(
-    r"""(?P<key>[\w."'-]*(?:secret|password|token|credential)[\w."'-]*[ \t]*=[ \t]*)(?!\s)"""
+    r"""(?P<key>[\w."'-]*(?:secret|password|token|credential|license-key)[\w."'-]*[ \t]*=[ \t]*)(?!\s)"""
     r"""(?:\"{3}[\s\S]*?\"{3}|'{3}[\s\S]*?'{3}|\[[^\]]*\]|(?!""\s*$|''\s*$)[^\n])[^\n]*""",
     re.IGNORECASE | re.MULTILINE,
 )

@@ -39,7 +39,7 @@ def _unfinished(state_dir, state):
     # type: (str, Dict[str, Any]) -> Iterator[str]
     if state["lock"]:
         yield "the node is locked by {0}".format(lock.holder(state["lock"]))
-    for change in (state["swap"], state["installation"]):
+    for change in (state["swap"], state["installation"], state["join"]):
         if change and (change.get("running") or not change["finished"] or change.get("outcome") == "failed"):
             yield "the change {0} is unfinished".format(change["id"] or "(unreadable record)")
     for name, sentence in sorted(IN_PROGRESS.items()):

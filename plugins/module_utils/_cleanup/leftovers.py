@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import KEPT, Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.placement import SNAPSHOTS_SUFFIX
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import SAVED
 
 try:
     from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -77,6 +78,7 @@ def service_directories(backup):
         parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
         if parent.endswith(SNAPSHOTS_SUFFIX):
             found.append(parent[: -len(SNAPSHOTS_SUFFIX)])
+    found += [one["path"] for one in read_json(os.path.join(backup, "join.json")).get("directories", {}).values()]
     return {local(path) for path in found}
 
 
@@ -109,6 +111,8 @@ def _beside(directory):
         suffix = path[len(directory) :] if path.startswith(directory) and _is_directory(path) else ""
         if suffix == SNAPSHOTS_SUFFIX:
             yield Item("snapshot", path)
+        elif suffix == SAVED:
+            yield Item("backup", path)
         elif suffix == KEPT:
             conversion = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
             yield Item("converted-shards", path, kept="the shard conversion is not verified" if conversion.is_unproved() else "")

@@ -15,6 +15,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -31,6 +32,7 @@ def state(state_dir):
         "lock": lock.read(state_dir),
         "swap": swap(state_dir),
         "installation": installation(state_dir),
+        "join": join(state_dir),
         "journal": {"entries": len(lines), "last": lines[-1]} if lines else None,
         "backups": backups(os.path.join(state_dir, "backup")),
         "unproved": unproved(os.path.join(state_dir, "backup")),
@@ -60,6 +62,13 @@ def installation(state_dir):
         return None
     steps = found.get("steps", {})
     return {"id": found.get("id"), "finished": steps.get("configure") == "ended"} if "uninstall" in steps else None
+
+
+def join(state_dir):
+    # type: (str) -> Optional[Dict[str, Any]]
+    """Return the progress of the module influxdb_join, or None if it never ran."""
+    found = read_json(os.path.join(state_dir, "join.json"))
+    return {key: found.get(key) for key in ("id", "phase", "finished")} if found else None
 
 
 def locked(path):

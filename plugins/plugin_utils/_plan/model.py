@@ -207,6 +207,7 @@ class Node:
     arch: str
     package_manager: str
     role: str
+    path: str
     disk_free: int
     disk_needed: int
     snapshot_bytes: int
@@ -244,6 +245,7 @@ def read_node(entry: Any) -> Node:
         arch=data.text("arch"),
         package_manager=data.text("package_manager"),
         role=data.text("role"),
+        path=data.text("path"),
         disk_free=disk.number("state_dir_free") if disk else 0,
         disk_needed=disk.number("needed") if disk else 0,
         snapshot_bytes=data.number("snapshot_bytes"),

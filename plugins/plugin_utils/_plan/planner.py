@@ -158,7 +158,7 @@ def _resolve(node: Node, options: Options, paths: Sequence[Path]) -> Path | Noth
             f"The node is one for the path {node.role}, and this run is pinned to {options.path}",
             "Take the node out of this playbook's hosts, or run the playbook fleet.yml, which chooses the path of each node",
         )
-    return resolve(node.product, node.version, node.target_version, node.role or options.path, paths)
+    return resolve(node.product, node.version, node.target_version, node.path or node.role or options.path, paths)
 
 
 def _planned(node: Node, options: Options, state: str, reason: str = "") -> PlannedNode:

@@ -303,7 +303,7 @@ def test_processes_of_a_service(tmp_path, pid, cgroup, mine):
 
 
 def test_state_of_a_node_never_touched(tmp_path):
-    expected = {"exists": False, "lock": None, "swap": None, "installation": None, "journal": None, "backups": [], "unproved": []}
+    expected = dict(dict.fromkeys(["lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
     assert run_state.state(str(tmp_path / "none")) == expected
 
 
@@ -322,6 +322,7 @@ def test_state_tells_what_is_there(tmp_path):
         "lock": {"run_id": "r1"},
         "swap": {"id": "s1", "state": "failed", "step": "start", "finished": True, "outcome": None, "running": False},
         "installation": None,
+        "join": None,
         "journal": {"entries": 2, "last": {"n": 2}},
         "backups": ["b1", "b2"],
         "unproved": [],

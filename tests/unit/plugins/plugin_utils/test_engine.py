@@ -362,3 +362,18 @@ def test_the_role_of_a_node_is_that_of_the_run_that_died_there_or_of_what_is_ins
 def test_the_role_of_a_node_is_that_of_the_change_that_was_cut_off_there(kind: str, finished: bool, role: str) -> None:
     change = {"id": "cloudant_db-1.0.0.5-1.1.0", "finished": finished}
     assert identified("cloudant_lb", **{kind: change}) == role
+
+
+@pytest.mark.parametrize(
+    ("phase", "direction", "group", "role"),
+    [
+        ("started", "recover", "influxdb_enterprise", "influxdb_to_enterprise"),
+        ("joined", "rollback", "influxdb", "influxdb_to_enterprise"),
+        ("joined", "rollback", "influxdb_enterprise", "influxdb_enterprise"),
+        ("joined", "upgrade", "influxdb", "influxdb_enterprise"),
+    ],
+)
+def test_role_of_a_server_that_joined_a_cluster(phase, direction, group, role):
+    state = {"lock": None, "join": {"phase": phase, "finished": phase == "joined"}}
+    seen = {"node": {"state": state, "package": {"installed": True}}, "others": []}
+    assert _engine.role_of(seen, [{"role": "influxdb_enterprise"}], direction, [group]) == role

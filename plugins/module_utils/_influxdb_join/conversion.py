@@ -1,0 +1,267 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Converts a standalone InfluxDB server into an empty data node, and back.
+
+Directories move only while neither package is installed, so a reboot cannot start one product on the files of the other.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import grp
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record, service_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import SELINUX, Starting
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import SAFE_ID, node_from
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+NODE_CONFIG = "data_node.conf"
+
+
+def converge(params, check_mode, make_node=node_from):
+    # type: (Dict[str, Any], bool, Callable[..., Any]) -> Dict[str, Any]
+    """Return the result of influxdb_join. It shares the lock and the log of node_swap, so node_info waits for it."""
+    store = Store(params["state_dir"], "")
+    try:
+        if not check_mode:
+            make_folder(params["state_dir"])
+            if not store.lock.take({"id": "join", "state": params["state"], "pid": os.getpid()}):
+                raise FleetError("Another package change is running on this host", remedy="wait for it to end", reason="running")
+        known = record.load(params["state_dir"])
+        if not known and params["state"] != "data_node":
+            return {"changed": False, "phase": None, "seconds": None}
+        known = known or _validated(params["plan"], params["state_dir"])
+        node = make_node(dict(known, rollback_package=None), store.log)
+        return Conversion(params["state_dir"], known, node).reach(params["state"], check_mode)
+    except EnvironmentError as error:
+        raise FleetError("The conversion failed: {0}".format(error), remedy="fix the cause and run again", reason="io")
+    finally:
+        store.lock.release()
+
+
+def _validated(plan, state_dir):
+    # type: (Optional[Dict[str, Any]], str) -> Dict[str, Any]
+    """Return the first record of a join, or fail before any change."""
+    if not plan or not plan["old_packages"] or not SAFE_ID.match(plan["id"]):
+        raise FleetError("A new join needs plan, with old_packages and an id that can name a directory", reason="input")
+    found = directories.describe(plan)
+    problems = directories.obstacles(found, [state_dir, plan["config_path"]])
+    packages = [plan["package"]] + plan["old_packages"]
+    problems += ["{0} has another SHA-256".format(one["path"]) for one in packages if files.digest_of(one["path"]) != one["sha256"]]
+    if problems:
+        raise FleetError("The server cannot be converted: {0}".format("; ".join(problems)), reason="input")
+    try:
+        gid = int(plan["group"]) if plan["group"].isdigit() else grp.getgrnam(plan["group"]).gr_gid
+    except KeyError:
+        raise FleetError("The group {0} does not exist".format(plan["group"]), reason="input")
+    return dict(plan, phase=None, directories=found, gid=gid, checksums={}, began=None)
+
+
+class Conversion(object):
+    """Each step can be repeated from its start. known: the record; node: the service, package manager and probes."""
+
+    def __init__(self, state_dir, known, node):
+        # type: (str, Dict[str, Any], Any) -> None
+        self._state_dir, self._known, self._node = state_dir, known, node
+        self._backup = record.backup_dir(state_dir, known)
+        self._old_names = [one["name"] for one in known["old_packages"]]
+        self._conffiles = ConffileGuard(node.packages, os.path.join(self._backup, "packages"))
+
+    def reach(self, state, check_mode):
+        # type: (str, bool) -> Dict[str, Any]
+        steps = self._steps(state)
+        if not check_mode:
+            for step in steps:
+                step()
+        began = self._known["began"]
+        return {"changed": bool(steps), "phase": self._known["phase"], "seconds": began and round(self._node.now() - began, 3)}
+
+    def _steps(self, state):
+        # type: (str) -> List[Callable[[], None]]
+        phase, running = self._known["phase"], self._node.service.state().running
+        start = [] if running and self._probe().passes(self._probe().ask()) else [self._start]
+        back = [self._restore, self._start]
+        steps = {
+            "data_node": {
+                None: [self._save, self._replace, self._start],
+                record.REPLACING: [self._replace, self._start],
+                record.STARTED: start,
+                record.JOINED: start,
+                record.LEAVING: [self._start, self._stay],
+            },
+            "stopped": {
+                record.STARTED: [self._leave, self._stop],
+                record.JOINED: [self._leave, self._stop],
+                record.LEAVING: [self._stop] if running else [],
+            },
+            "standalone": {record.REPLACING: back, record.LEAVING: back, record.RESTORING: back, record.RESTORED: start},
+            "verified": {record.STARTED: [self._finish], record.RESTORED: [self._finish], record.JOINED: []},
+        }  # type: Dict[str, Dict[Any, Any]]
+        if phase not in steps[state]:
+            raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
+        damaged = record.damaged(self._known) if state in ("stopped", "standalone") else []
+        if damaged:
+            raise FleetError("Rollback is unavailable. Missing or changed: {0}".format(some(damaged)), reason="rollback-removed")
+        return list(steps[state][phase])
+
+    def _record(self, **changes):
+        # type: (Any) -> None
+        self._known.update(changes)
+        record.save(self._state_dir, self._known)
+
+    def _save(self):
+        # type: () -> None
+        known, node = self._known, self._node
+        files.remove_entry(self._backup)
+        make_folder(self._backup)
+        files.copy_entry(known["config_src"], os.path.join(self._backup, NODE_CONFIG))
+        self._conffiles.save(self._old_names)
+        parents = {os.path.dirname(one["path"]) for one in known["directories"].values()} | {"/var/log/influxdb"}
+        known.update(
+            package=self._keep(known["package"]),
+            old_packages=[self._keep(one) for one in known["old_packages"]],
+            files=service_files.save(node, self._old_names[0], known["config_path"], self._backup),
+            parents=[dict(files.ownership(path), below=False) for path in sorted(parents) if os.path.isdir(path)],
+            runtime=runtime.record([node.service.name], node.processes),
+            enabled=node.service.enabled(),
+        )
+        files.sync_tree(self._backup)
+        self._record(phase=record.REPLACING, began=node.now())
+
+    def _keep(self, package):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Later runs replace the staged packages."""
+        path = os.path.join(self._backup, os.path.basename(package["path"]))
+        files.copy_entry(os.path.realpath(package["path"]), path)
+        return dict(package, path=path)
+
+    def _replace(self):
+        # type: () -> None
+        known = self._known
+        self._stop()
+        self._conffiles.begin(self._old_names)
+        self._remove(known["old_packages"])
+        if not known["checksums"]:
+            self._record(checksums={part: directories.checksum(one) for part, one in known["directories"].items()})
+        for directory in known["directories"].values():
+            directories.set_aside(directory)
+        self._install([known["package"]], self._configure_data_node)
+        self._record(phase=record.STARTED)
+
+    def _configure_data_node(self):
+        # type: () -> None
+        known = self._known
+        service_files.restore([one for one in known["files"] if one["edited"]])
+        service_files.make_parent(known["config_path"])
+        files.replace_file(os.path.join(self._backup, NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
+
+    def _leave(self):
+        # type: () -> None
+        known = self._known
+        if os.path.isfile(known["config_path"]):  # it may have been edited since the join
+            files.mirror_entry(os.path.realpath(known["config_path"]), os.path.join(self._backup, NODE_CONFIG))
+        began = self._node.now() if known["phase"] == record.JOINED else known["began"]
+        self._record(phase=record.LEAVING, previous=known["phase"], began=began)
+
+    def _stay(self):
+        # type: () -> None
+        self._record(phase=self._known["previous"])
+
+    def _restore(self):
+        # type: () -> None
+        known = self._known
+        self._record(phase=record.RESTORING)
+        self._stop()
+        self._remove([known["package"]])
+        for directory in known["directories"].values():
+            directories.restore(directory)
+        self._record(checksums={})  # from here on, the server may start and change its files
+        self._conffiles.begin(self._old_names)
+        self._install(known["old_packages"], lambda: service_files.restore(known["files"]))
+        self._conffiles.finish(self._old_names, True)
+        self._record(phase=record.RESTORED)
+
+    def _finish(self):
+        # type: () -> None
+        self._record(phase=record.JOINED if self._known["phase"] == record.STARTED else record.ROLLED_BACK)
+
+    def _remove(self, packages):
+        # type: (List[Dict[str, Any]]) -> None
+        manager, names = self._node.packages, [one["name"] for one in packages]
+        try:
+            manager.remove(names)
+        except FleetError:
+            # dpkg does not remove a package whose unpacking was interrupted.
+            broken = [one for one in packages if not manager.installed(one["name"]).intact]
+            if not broken:
+                raise
+            self._install_stopped(broken)
+            manager.remove(names)
+
+    def _install_stopped(self, packages):
+        # type: (List[Dict[str, Any]]) -> None
+        """Some packages start their service."""
+        self._node.service.hold()
+        try:
+            self._node.packages.install(*[one["path"] for one in packages])
+        finally:
+            self._node.service.release()
+        self._stop()
+
+    def _install(self, packages, configure):
+        # type: (List[Dict[str, Any]], Callable[[], None]) -> None
+        """Configure before the installation, in case of a reboot, and after it, to undo what the package's scripts did."""
+        known, node = self._known, self._node
+        configure()
+        self._install_stopped(packages)
+        configure()
+        service_files.remove_leftovers(known["files"])
+        live = list(known["directories"].values())
+        for directory in known["parents"] + live:
+            files.own_again(directory)
+        runtime.restore(known["runtime"], node.processes)
+        if known["enabled"] is False:
+            node.service.disable()
+        if any(map(os.path.exists, SELINUX)):
+            node.run_command(["restorecon", "-R"] + [one["path"] for one in known["files"] + live])
+
+    def _stop(self):
+        # type: () -> None
+        node = self._node
+        state = node.service.state()
+        if state.running or state.restarting or state.pid:
+            node.service.stop()
+        process = node.processes.serving(node.old_probe.port) or node.processes.serving(node.probe.port)
+        if process:
+            found = "The service {0} is stopped, but process {1} still listens on its port".format(node.service.name, process.pid)
+            raise FleetError(found, remedy="stop that process and run again")
+
+    def _probe(self):
+        # type: () -> Any
+        return self._node.old_probe if self._known["phase"] == record.RESTORED else self._node.probe
+
+    def _start(self):
+        # type: () -> None
+        service = self._node.service
+        service.be_patient(self._probe().timeout)
+        service.reload()
+        starting = Starting(self._node, None if service.state().running else service.start())
+        try:
+            starting.wait(self._probe(), lambda: None)
+            starting.stay()
+        except FleetError as error:
+            # The log is not quoted: a data node may print its license key.
+            raise FleetError(str(error), remedy="see the log of the service {0}".format(service.name), reason="start")

@@ -1,0 +1,98 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reports the progress of a join, and what the host lacks for a new one."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import os
+import socket
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import disk
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser, stored_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+COMPACTION_FACTOR = 1.5
+WAL_FACTOR, WAL_BYTES_PER_SHARD = 10, 25 << 20
+"""Imported values stay in the barely compressed WAL until a shard's cache reaches cache-snapshot-memory-size or turns cold."""
+
+
+def inspect(params):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the result of influxdb_join_info."""
+    try:
+        known = record.load(params["state_dir"])
+        checks = params["check"] and _check(params["check"], params["state_dir"])
+        return {"changed": False, "join": known and _progress(known), "checks": checks or {}}
+    except EnvironmentError as error:
+        raise FleetError("The server's directories cannot be read: {0}".format(error), remedy="check the paths and run as root")
+
+
+def _progress(known):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    source = {part: directories.location(one) for part, one in known["directories"].items()}
+    damaged = record.damaged(known)
+    stored = {"databases": [], "users": []} if damaged else parser.load(os.path.join(source["meta_dir"], "meta.db"))
+    found = {key: known[key] for key in ("id", "phase", "context")}
+    return dict(found, source=source, damaged=damaged, metadata=stored_metadata.as_shown(stored))
+
+
+def _check(params, state_dir):
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    found = directories.describe(params)
+    needed = _needed_bytes(found)
+    return {
+        "obstacles": directories.obstacles(found, [state_dir] + params["files"]),
+        "missing_files": [path for path in params["files"] if not os.path.isfile(path)],
+        "needed_bytes": sum(needed.values()),
+        "disks": _disks(needed),
+        "unresolved": [name for name in params["names"] if not _resolves(name)],
+        "foreign_addresses": [address for address in params["addresses"] if not _is_local(address)],
+    }
+
+
+def _needed_bytes(found):
+    # type: (Dict[str, Any]) -> Dict[str, int]
+    """Estimate the peak size of the data node's data and WAL directories."""
+    data, wal = found["data_dir"]["path"], found["wal_dir"]["path"]
+    stored = [(name, size) for top in (data, wal) for name, size in directories.sizes(top) if name.endswith((".tsm", ".wal"))]
+    total, shards = sum(size for _name, size in stored), len({os.path.dirname(name) for name, _size in stored})
+    return {data: int(total * COMPACTION_FACTOR), wal: min(total * WAL_FACTOR, shards * WAL_BYTES_PER_SHARD)}
+
+
+def _disks(needed):
+    # type: (Dict[str, int]) -> List[Dict[str, Any]]
+    devices = {}  # type: Dict[int, Dict[str, Any]]
+    for path, size in sorted(needed.items()):
+        device = os.stat(os.path.dirname(path)).st_dev
+        devices.setdefault(device, {"path": path, "free": disk(path)["free"], "needed": 0})["needed"] += size
+    return list(devices.values())
+
+
+def _resolves(name):
+    # type: (str) -> bool
+    try:
+        return bool(socket.getaddrinfo(name, None))
+    except (socket.error, UnicodeError):
+        return False
+
+
+def _is_local(address):
+    # type: (str) -> bool
+    """Only an address of this host can be bound. Nothing is sent."""
+    try:
+        with contextlib.closing(socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_DGRAM)) as probe:
+            probe.bind((address, 0))
+    except socket.error:
+        return False
+    return True

@@ -1,0 +1,57 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of a join: join.json in the state directory. A phase is written before the changes that it covers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import sync_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+NAME = "join.json"
+REPLACING, STARTED, JOINED = "replacing", "started", "joined"
+LEAVING, RESTORING, RESTORED, ROLLED_BACK = "leaving", "restoring", "restored", "rolled_back"
+
+
+def load(state_dir):
+    # type: (str) -> Dict[str, Any]
+    """Return the record, or {} if no join has begun since the last rollback."""
+    path = os.path.join(state_dir, NAME)
+    record = read_json(path)
+    if os.path.exists(path) and "phase" not in record:
+        raise FleetError("{0} is damaged".format(path), remedy="restore it from its copy in {0}/backup".format(state_dir))
+    return {} if record.get("phase") == ROLLED_BACK else record
+
+
+def save(state_dir, record):
+    # type: (str, Dict[str, Any]) -> None
+    """The copy in the backup directory tells the cleanup playbook where the saved directories are."""
+    for directory in (backup_dir(state_dir, record), state_dir):
+        write_json(os.path.join(directory, NAME), dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK)), durable=True)
+        sync_folder(directory)
+
+
+def backup_dir(state_dir, record):
+    # type: (str, Dict[str, Any]) -> str
+    return os.path.join(state_dir, "backup", record["id"])
+
+
+def damaged(record):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the saved directories and files that a rollback needs and that are missing or changed."""
+    saved = [(record["directories"][part], checksum) for part, checksum in sorted(record["checksums"].items())]
+    changed = [one["path"] + directories.SAVED for one, checksum in saved if directories.checksum(one) != checksum]
+    needed = [one["path"] for one in record["old_packages"]] + [one["copy"] for one in record["files"]]
+    return changed + [path for path in needed if not os.path.lexists(path)]

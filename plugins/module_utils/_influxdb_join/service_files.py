@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Saves and restores the configuration, unit and environment files, which package scripts delete or overwrite."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def save(node, package, config, backup):
+    # type: (Any, str, str, str) -> List[Dict[str, Any]]
+    """Copy the files, and the targets of those that are links, into the backup directory. Return their entries."""
+    named = node.service.files() + [one.location for one in node.packages.conffiles().listed(package)] + [config]
+    paths = {path for one in named for path in (one, os.path.realpath(one)) if os.path.isfile(path) and not path.startswith("/run/")}
+    entries = []
+    for number, path in enumerate(sorted(paths)):
+        copy = os.path.join(backup, "{0}-{1}".format(number, os.path.basename(path)))
+        files.copy_entry(path, copy)
+        entries.append({"path": path, "copy": copy, "edited": not node.packages.brought(package, path), "leftovers": _leftovers(path)})
+    return entries
+
+
+def restore(entries):
+    # type: (List[Dict[str, Any]]) -> None
+    for entry in entries:
+        make_parent(entry["path"])
+        files.mirror_entry(entry["copy"], entry["path"])
+        files.sync_tree(entry["path"])
+
+
+def remove_leftovers(entries):
+    # type: (List[Dict[str, Any]]) -> None
+    """Remove new .rpmsave and similar files: they may hold the license key."""
+    for entry in entries:
+        for path in set(_leftovers(entry["path"])) - set(entry["leftovers"]):
+            files.remove_file(path)
+
+
+def make_parent(path):
+    # type: (str) -> None
+    if not os.path.isdir(os.path.dirname(path)):
+        os.makedirs(os.path.dirname(path), 0o755)
+
+
+def _leftovers(path):
+    # type: (str) -> List[str]
+    return [path + suffix for suffix in LEFT_BESIDE if os.path.lexists(path + suffix)]

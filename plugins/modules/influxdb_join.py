@@ -1,0 +1,199 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_join
+short_description: Convert an InfluxDB OSS server into an empty data node, or back
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Performs the steps of a join that change the host. M(dbfleet.upgrade.influxdb_cluster_member) and M(dbfleet.upgrade.influxdb_transfer)
+    change the cluster. The playbook C(dbfleet.upgrade.influxdb_to_enterprise) combines them.
+  - Deletes no data. After an interruption, call it again to resume or to roll back. Needs root.
+attributes:
+  check_mode:
+    support: full
+    description: Validates the input and reports whether the host would change.
+options:
+  state:
+    description:
+      - V(data_node) stops the server, renames its directories to C(PATH.dbfleet-oss), replaces the package and starts the data node.
+      - V(stopped) stops the data node, so that it can be removed from the cluster. It must precede V(standalone) once the package is replaced.
+      - V(standalone) restores and starts the OSS server. The data node's directories are renamed to C(PATH.dbfleet-newer-N).
+      - V(verified) records that the join or the rollback is complete.
+    type: str
+    choices: [data_node, stopped, standalone, verified]
+    required: true
+  state_dir:
+    description: The state directory.
+    type: path
+    default: /var/lib/dbfleet
+  plan:
+    description: Required to begin a join. It is recorded on the host, and later calls use the record.
+    type: dict
+    suboptions:
+      id:
+        description: Name of the backup directory.
+        type: str
+        required: true
+      service:
+        description: The service name of both products.
+        type: str
+        default: influxdb
+      group:
+        description: The service's group, which can read the new configuration.
+        type: str
+        default: influxdb
+      config_path:
+        description: The configuration file that the service reads.
+        type: path
+        required: true
+      config_src:
+        description: The data node's configuration, staged on the host.
+        type: path
+        required: true
+      meta_dir:
+        description: The server's meta directory.
+        type: path
+        required: true
+      data_dir:
+        description: The server's data directory.
+        type: path
+        required: true
+      wal_dir:
+        description: The server's WAL directory.
+        type: path
+        required: true
+      handoff_dir:
+        description: The data node's hinted handoff directory.
+        type: path
+        required: true
+      package:
+        description: The data node package, deb or rpm.
+        type: dict
+        required: true
+        suboptions: &package
+          path:
+            description: The package file on the host.
+            type: path
+            required: true
+          name:
+            description: The package name.
+            type: str
+            required: true
+          version:
+            description: The package version.
+            type: str
+            required: true
+          sha256:
+            description: The SHA-256 of the file.
+            type: str
+            required: true
+      old_packages:
+        description: The installed packages to remove and to restore in a rollback, the server's first.
+        type: list
+        elements: dict
+        required: true
+        suboptions: *package
+      ready:
+        description: How to check that the data node is up.
+        type: dict
+        required: true
+        suboptions: &ready
+          url:
+            description: The URL to poll.
+            type: str
+            required: true
+          version:
+            description: The expected version. Empty accepts any.
+            type: str
+            default: ""
+          certificate:
+            description: PEM file with the server's own certificate.
+            type: path
+          timeout:
+            description: Seconds to wait for the start.
+            type: float
+            default: 600
+      rollback_ready:
+        description: How to check that the OSS server is up.
+        type: dict
+        required: true
+        suboptions: *ready
+      context:
+        description: Data for a later run, returned by M(dbfleet.upgrade.influxdb_join_info).
+        type: dict
+        default: {}
+"""
+
+EXAMPLES = r"""
+- name: Resume an interrupted conversion
+  dbfleet.upgrade.influxdb_join:
+    state: data_node
+  become: true
+"""
+
+RETURN = r"""
+phase:
+  description: V(replacing), V(started), V(joined), V(leaving), V(restoring), V(restored) or V(rolled_back). Null if no join has begun.
+  returned: success
+  type: str
+seconds:
+  description: Time since the service was stopped for the join, or for the rollback of a complete join.
+  returned: success
+  type: float
+"""
+
+import os
+import signal
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.conversion import converge
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
+
+PATH = {"type": "path", "required": True}
+TEXT = {"type": "str", "required": True}
+PACKAGE = {"path": PATH, "name": TEXT, "version": TEXT, "sha256": TEXT}
+READY = {
+    "url": TEXT,
+    "version": {"type": "str", "default": ""},
+    "certificate": {"type": "path"},
+    "timeout": {"type": "float", "default": 600},
+}
+PLAN = dict(
+    dict.fromkeys(PARTS + ("config_path", "config_src"), PATH),
+    id=TEXT,
+    service={"type": "str", "default": "influxdb"},
+    group={"type": "str", "default": "influxdb"},
+    package={"type": "dict", "required": True, "options": PACKAGE},
+    old_packages={"type": "list", "elements": "dict", "required": True, "options": PACKAGE},
+    ready={"type": "dict", "required": True, "options": READY},
+    rollback_ready={"type": "dict", "required": True, "options": READY},
+    context={"type": "dict", "default": {}},
+)
+OPTIONS = {
+    "state": {"type": "str", "required": True, "choices": ["data_node", "stopped", "standalone", "verified"]},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "plan": {"type": "dict", "options": PLAN},
+}
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
+    os.umask(0o022)
+    run(module, lambda: converge(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,114 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_join_info
+short_description: Check whether an InfluxDB OSS server can become a data node, and report the progress
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Reads the record of M(dbfleet.upgrade.influxdb_join). With O(check), it also checks directories, disk space and name resolution.
+attributes:
+  check_mode:
+    support: full
+    description: Changes nothing.
+options:
+  state_dir:
+    description: The state directory.
+    type: path
+    default: /var/lib/dbfleet
+  check:
+    description: What to check before a join.
+    type: dict
+    suboptions:
+      meta_dir:
+        description: The server's meta directory.
+        type: path
+        required: true
+      data_dir:
+        description: The server's data directory.
+        type: path
+        required: true
+      wal_dir:
+        description: The server's WAL directory.
+        type: path
+        required: true
+      handoff_dir:
+        description: The data node's hinted handoff directory.
+        type: path
+        required: true
+      files:
+        description: Files that must exist outside these directories.
+        type: list
+        elements: path
+        default: []
+      names:
+        description: Host names that must resolve.
+        type: list
+        elements: str
+        default: []
+      addresses:
+        description: IP addresses that must belong to this host.
+        type: list
+        elements: str
+        default: []
+"""
+
+EXAMPLES = r"""
+- name: Read the progress of a join
+  dbfleet.upgrade.influxdb_join_info:
+  become: true
+  register: progress
+"""
+
+RETURN = r"""
+join:
+  description:
+    - Empty if no join has begun since the last rollback.
+    - Otherwise C(id), C(phase), C(context), the current paths of the OSS directories (C(source)), their C(metadata), and the saved paths
+      that are missing or changed (C(damaged)).
+  returned: success
+  type: dict
+checks:
+  description: The result of O(check), empty without it. C(obstacles) says why directories cannot be renamed. Sizes are estimates in bytes.
+  returned: success
+  type: dict
+  sample:
+    obstacles: [/var/lib/influxdb/wal is a mount point]
+    missing_files: []
+    needed_bytes: 1150000
+    disks: [{path: /var/lib/influxdb/data, free: 9000000, needed: 1150000}]
+    unresolved: [meta3]
+    foreign_addresses: []
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.inspection import inspect
+
+CHECK = dict(
+    {part: {"type": "path", "required": True} for part in PARTS},
+    files={"type": "list", "elements": "path", "default": []},
+    names={"type": "list", "elements": "str", "default": []},
+    addresses={"type": "list", "elements": "str", "default": []},
+)
+OPTIONS = {"state_dir": {"type": "path", "default": "/var/lib/dbfleet"}, "check": {"type": "dict", "options": CHECK}}
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
+    run(module, lambda: inspect(module.params))
+
+
+if __name__ == "__main__":
+    main()
