@@ -25,7 +25,8 @@ options:
   state:
     description:
       - V(data_node) stops the server, renames its directories to C(PATH.dbfleet-oss), replaces the package and starts the data node.
-      - V(stopped) stops the data node, so that it can be removed from the cluster. It must precede V(standalone) once the package is replaced.
+      - V(stopped) stops the data node, so that it can be removed from the cluster.
+        It must precede V(standalone) once the package is replaced.
       - V(standalone) restores and starts the OSS server. The data node's directories are renamed to C(PATH.dbfleet-newer-N).
       - V(verified) records that the join or the rollback is complete.
     type: str

@@ -118,11 +118,11 @@ def packages(hosts: Sequence[str], hostvars: Facts, path: str) -> list[dict[str,
     FleetError where a host does not say what it wants.
     """
     asked: list[dict[str, Any]] = []
-    if moves(path):
-        return asked
     for host in hosts:
         wish = _wish(host, hostvars)
-        target = str(_wanted(host, wish, "target_version"))
+        if moves(path) and not (wish.get("joins") and wish["package"]):
+            continue
+        target = "" if moves(path) else str(_wanted(host, wish, "target_version"))
         asked += [{"package": one, "version": target} for one in _kinds(_wanted(host, wish, "package")).values()]
         if wish["rollback_package"]:
             asked += [{"package": one, "version": ""} for one in _kinds(wish["rollback_package"]).values()]

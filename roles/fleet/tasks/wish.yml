@@ -12,6 +12,7 @@
       target_version: "{{ fleet_target_version }}"
       package: "{{ fleet_package }}"
       rollback_package: "{{ fleet_rollback_package }}"
+      joins: "{{ influxdb_to_enterprise_method | default('') == 'join' }}"
       accept: "{{ fleet_accept }}"
       run:
         canary: "{{ fleet_canary }}"
