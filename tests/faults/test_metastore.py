@@ -257,8 +257,8 @@ def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], step: str
     [
         task("influxdb", name)
         for name in (
-            "Take the backup of the metastore and prove it",
-            "Change the release",
+            "Back up and verify the metastore",
+            "Swap to the target version",
             "Verify the data against the snapshot",
         )
     ],

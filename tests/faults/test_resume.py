@@ -17,14 +17,14 @@ from dbfleet_lab.shell import PATIENCE
 
 MARKS = [
     pytest.param(task("fleet", "Read the package"), id="ask"),
-    pytest.param(
-        task("influxdb", "Look at the package, the service, the processes and the usual folders"), id="detect"
-    ),
-    pytest.param(task("influxdb", "Ask whether the way back can be had"), id="preflight"),
+    pytest.param(task("influxdb", "Inspect the package, service, processes and default directories"), id="detect"),
+    pytest.param(task("influxdb", "Check that a rollback package is available"), id="preflight"),
     pytest.param(task("fleet", "Plan"), id="plan"),
-    pytest.param(task("influxdb", "Rehearse the start of the new release"), id="stage"),
+    pytest.param(task("influxdb", "Test that the new version starts with the configuration"), id="stage"),
     pytest.param(task("influxdb", "Take the fingerprint"), id="backup"),
-    pytest.param(task("influxdb", "Change the release"), id="upgrade", marks=[pytest.mark.sample, pytest.mark.smoke]),
+    pytest.param(
+        task("influxdb", "Swap to the target version"), id="upgrade", marks=[pytest.mark.sample, pytest.mark.smoke]
+    ),
     pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
     pytest.param(task("fleet", "Report"), id="report"),
 ]

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   detect:
-    short_description: Find out which InfluxDB runs on the node, where its files are and what it holds
+    short_description: Detect the InfluxDB version, directories and metadata
     description:
       - Changes nothing. Sets C(fleet_node) and C(influxdb_node).
     author: dbfleet contributors
@@ -15,30 +15,28 @@ argument_specs:
         type: str
         default: influxdb
       influxdb_program:
-        description: Path of the server program on the node.
+        description: Path of the influxd binary on the node.
         type: path
         default: /usr/bin/influxd
       influxdb_config_path:
-        description: Path of the configuration on the node. Found from the running process or its service where it is not given.
+        description: Path of the configuration on the node. By default it is detected from the process or the service.
         type: str
         default: ""
       influxdb_api_delegate:
         description:
-          - The host from which the server's HTTP API is asked. C(localhost) is the controller. The name of the node itself
-            (C({{ inventory_hostname }})) suits a server that listens on its loopback address only; the node then needs the Python
-            library C(influxdb).
+          - Host that queries the HTTP API. C(localhost) is the controller, which falls back to the node's SSH connection.
         type: str
         default: localhost
       influxdb_api_host:
         description: Address or name of the server's HTTP API. Must match the certificate where HTTPS is on.
         type: str
-        default: C(ansible_host), or the configured address when asked from the node itself
+        default: C(ansible_host), or the configured address if the node is the delegate
       influxdb_api_port:
         description: Port of the server's HTTP API. 0 means the one in the configuration.
         type: int
         default: 0
       influxdb_ca_path:
-        description: Path, on the host that asks, of the CA certificates that the server's certificate is verified with.
+        description: Path of the CA bundle on O(influxdb_api_delegate).
         type: str
         default: The CA certificates of that host
       influxdb_validate_certs:
@@ -46,7 +44,7 @@ argument_specs:
         type: bool
         default: true
       influxdb_admin_user:
-        description: Name of an InfluxDB user with all privileges. Needed where authentication is on.
+        description: Name of an InfluxDB user with all privileges. Required if authentication is enabled.
         type: str
         default: ""
       influxdb_admin_password:
@@ -55,38 +53,36 @@ argument_specs:
         default: ""
         no_log: true
       influxdb_timeout:
-        description: Upper limit in seconds for one answer of the server.
+        description: Timeout in seconds for one HTTP response.
         type: int
         default: 30
       influxdb_ready_timeout:
         description:
-          - Upper limit in seconds for the start of the server. It answers only after it has opened every shard.
+          - Timeout in seconds for the server to start. It responds only after it has opened every shard.
         type: int
         default: 600
       influxdb_backup:
         description:
-          - What is backed up before the upgrade, beside configuration, unit and environment files and the metadata folder, which are always copied.
-          - C(metadata) adds the metadata as the server itself exports it.
-          - C(portable) (1.5 and later) and C(legacy) add all data, opened and checked. They need as much free disk as the data.
+          - Backup to take in addition to the copy of the configuration, service files and meta directory.
+          - C(metadata) exports the metadata with C(influxd backup).
+          - C(portable) (1.5 and later) and C(legacy) include all data, and need as much free disk space as the data.
           - C(none-acknowledged) adds nothing.
         type: str
         choices: [metadata, portable, legacy, none-acknowledged]
         default: metadata
       influxdb_metastore_attempts:
         description:
-          - From 0.10 and 0.11 only. So many times the change is tried when the metadata changes between its backup and the stop. After that
-            the node serves the old release as before.
+          - From 0.10 and 0.11, the number of attempts if the metadata changes between its backup and the stop. The node then stays on the old version.
         type: int
         default: 3
       influxdb_convert_shards:
         description:
-          - Convert shards in the formats b1 and bz1, which the target does not read, while the service is stopped. How long that takes depends
-            on their size. Their former files are kept beside the data folder. See M(dbfleet.upgrade.influxdb_convert_shards).
-          - A conversion of the smallest shard of each format is rehearsed before anything is changed.
+          - Convert b1 and bz1 shards, which the target cannot read. Downtime grows with their size. The original files are kept beside the data directory.
+          - The smallest shard of each format is converted on a copy first. See M(dbfleet.upgrade.influxdb_convert_shards).
         type: bool
         default: false
       influxdb_tsm_program:
-        description: Path, on the node, of the influx_tsm that converts them. The one that the new release brings where it is not given.
+        description: Path of C(influx_tsm) on the node. By default it is taken from the new package.
         type: str
         default: ""
       influxdb_verify_method:
@@ -110,7 +106,7 @@ argument_specs:
         default: 0
   preflight:
     author: dbfleet contributors
-    short_description: Run every check on what was detected
+    short_description: Run the preflight checks
     description:
       - Changes nothing. Sets C(fleet_findings) and C(fleet_config).
     options: *options
@@ -118,29 +114,29 @@ argument_specs:
     author: dbfleet contributors
     short_description: Stage both packages and the new configuration
     description:
-      - Changes nothing but the state folder. The new release's own program validates the new configuration.
+      - Writes to the state directory, and tests that the new binary starts with the merged configuration.
     options: *options
   backup:
     author: dbfleet contributors
     short_description: Take and check the backup, and save the baseline for the verification
     description:
-      - Changes nothing but the state folder.
+      - Writes only to the state directory. Sets C(fleet_backup).
     options: *options
   upgrade:
     author: dbfleet contributors
-    short_description: Change the release in one operation on the node
+    short_description: Change the version in one operation on the node
     description:
       - See M(dbfleet.upgrade.node_swap). Sets C(fleet_swap).
     options: *options
   verify:
     author: dbfleet contributors
-    short_description: Prove that the node serves the target and holds what it held
+    short_description: Verify the version and the data
     description:
-      - Changes nothing. Fails with the first differences named.
+      - Sets C(fleet_fingerprint) and saves the verdict in the state directory. A failure lists the first differences.
     options: *options
   rollback:
     author: dbfleet contributors
-    short_description: Put the old release back and prove that it serves
+    short_description: Restore the old version and verify it
     description:
       - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept, unless O(influxdb_rollback_data=snapshot).
     options: *options

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of InfluxDB OSS 0.10-1.x to a later 1.x
+  description: Upgrade InfluxDB OSS 0.10 or later to a later 1.x
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -1,22 +1,22 @@
 ---
-# In a large fleet the look at the node may be hours ago.
-- name: Ask the server what it holds now
-  ansible.builtin.include_tasks: ask.yml
+# In a large fleet, detection may have run hours ago.
+- name: Refresh the server's metadata
+  ansible.builtin.include_tasks: query_server.yml
   when: influxdb_node.resume is none
 
-- name: Note what it holds now
+- name: Record the current metadata
   ansible.builtin.set_fact:
-    influxdb_node: "{{ influxdb_node | dbfleet.upgrade.influxdb('asked_again', __influxdb_answer) }}"
+    influxdb_node: "{{ influxdb_node | dbfleet.upgrade.influxdb('asked_again', __influxdb_info) }}"
   when: influxdb_node.resume is none
 
-- name: Copy configuration, unit and environment files and the metadata folder
+- name: Back up the configuration, service files and meta directory
   dbfleet.upgrade.node_copies:
     paths: "{{ influxdb_node | dbfleet.upgrade.influxdb('files_of_service') }}"
     dest: "{{ influxdb_backup_dir }}/files"
     attempt: "{{ (hostvars['localhost'].fleet_run.id ~ '-' ~ influxdb_attempt) if influxdb_node.resume is none else omit }}"
   register: __influxdb_copies
 
-- name: Take the backup of the metastore and prove it
+- name: Back up and verify the metastore
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: "{{ influxdb_backup_dir }}/metastore"
     program: "{{ influxdb_program }}"
@@ -30,7 +30,7 @@
     - fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft')
     - influxdb_node.resume is none
 
-- name: Take the backup and prove it
+- name: Run influxd backup and verify the result
   dbfleet.upgrade.influxdb_backup:
     kind: "{{ influxdb_backup }}"
     program: "{{ influxdb_program }}"
@@ -53,7 +53,7 @@
   ansible.builtin.include_tasks: snapshots.yml
   when: influxdb_node.resume is not none
 
-- name: Note what was kept
+- name: Record the backup
   ansible.builtin.set_fact:
     fleet_backup:
       kind: "{{ influxdb_backup }}"
@@ -62,4 +62,4 @@
       files: "{{ (__influxdb_copies.files | length) + (__influxdb_backup.files | default(0) | int) }}"
       verified: true
       snapshot: "{{ (__influxdb_snapshots.next if influxdb_node.resume else __influxdb_data.snapshot) if influxdb_uses_snapshot else {} }}"
-    fleet_phase_detail: "{{ influxdb_backup }} backup, {{ __influxdb_copies.files | length }} files copied, verified"
+    fleet_phase_detail: "{{ influxdb_backup }} backup verified, files copied: {{ __influxdb_copies.files | length }}"

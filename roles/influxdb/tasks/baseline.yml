@@ -15,11 +15,11 @@
 - name: Require a complete or accepted fingerprint before any change
   ansible.builtin.fail:
     msg: "{{ __influxdb_objection }}"
-  when: __influxdb_print.fingerprint.skipped | length > 0 and __influxdb_objection | length > 0
+  when: __influxdb_fingerprint.fingerprint.skipped | length > 0 and __influxdb_objection | length > 0
   vars:
-    __influxdb_objection: "{{ {'skipped': __influxdb_print.fingerprint.skipped} | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
+    __influxdb_objection: "{{ {'skipped': __influxdb_fingerprint.fingerprint.skipped} | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
 
 - name: Save the fingerprint
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_backup_dir }}/fingerprint.json"
-    content: "{{ __influxdb_print.fingerprint | to_json }}"
+    content: "{{ __influxdb_fingerprint.fingerprint | to_json }}"

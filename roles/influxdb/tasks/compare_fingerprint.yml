@@ -16,7 +16,3 @@
   ansible.builtin.include_tasks: fingerprint.yml
   vars:
     influxdb_baseline: "{{ __influxdb_before.content | b64decode | from_json }}"
-
-- name: Compare the fingerprints
-  ansible.builtin.set_fact:
-    __influxdb_by_query: "{{ __influxdb_before.content | b64decode | from_json | dbfleet.upgrade.influxdb('compared', __influxdb_print) }}"

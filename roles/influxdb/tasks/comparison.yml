@@ -22,5 +22,7 @@
 
 - name: Combine the results
   ansible.builtin.set_fact:
-    __influxdb_comparison: "{{ __influxdb_verified.comparison
-      | dbfleet.upgrade.influxdb('combined', __influxdb_by_query if __influxdb_verified.needs_fingerprint else {}, fleet_accept) }}"
+    __influxdb_comparison: "{{ __influxdb_verified.comparison | dbfleet.upgrade.influxdb('combined', __influxdb_by_query, fleet_accept) }}"
+  vars:
+    __influxdb_by_query: "{{ (__influxdb_before.content | b64decode | from_json | dbfleet.upgrade.influxdb('compared', __influxdb_fingerprint))
+      if __influxdb_verified.needs_fingerprint else {} }}"

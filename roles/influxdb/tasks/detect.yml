@@ -1,5 +1,5 @@
 ---
-- name: Look at the package, the service, the processes and the usual folders
+- name: Inspect the package, service, processes and default directories
   dbfleet.upgrade.influxdb_node_info:
     package: "{{ influxdb_package }}"
     program: "{{ influxdb_program | basename }}"
@@ -7,27 +7,27 @@
     files: ["{{ influxdb_config_path or influxdb_packaged_config }}"]
     state_dir: "{{ fleet_state_dir }}"
     wait: "{{ fleet_swap_timeout }}"
-  register: __influxdb_look
+  register: __influxdb_inspection
 
-- name: Read the configuration, where the service names another one
+- name: Read the configuration from its non-default path
   ansible.builtin.slurp:
     src: "{{ influxdb_served_config }}"
   register: __influxdb_config
   failed_when: false
   no_log: true
-  when: __influxdb_look.files[influxdb_served_config].content is not defined
+  when: __influxdb_inspection.files[influxdb_served_config].content is not defined
 
-- name: Find the settings in force
+- name: Determine the effective settings
   ansible.builtin.set_fact:
-    influxdb_node: "{{ __influxdb_look.node | dbfleet.upgrade.influxdb('configured',
-      __influxdb_look.files[influxdb_served_config] if __influxdb_config is skipped else __influxdb_config, influxdb_served_config) }}"
+    influxdb_node: "{{ __influxdb_inspection.node | dbfleet.upgrade.influxdb('configured',
+      __influxdb_inspection.files[influxdb_served_config] if __influxdb_config is skipped else __influxdb_config, influxdb_served_config) }}"
     influxdb_offer: "{{ fleet_packages.new }}"
 
-- name: Ask the server
-  ansible.builtin.import_tasks: ask.yml
+- name: Query the server
+  ansible.builtin.import_tasks: query_server.yml
   when: influxdb_node.settings is not none
 
-- name: Look at the shards, where the configuration names other folders
+- name: Inspect the shards in non-default directories
   dbfleet.upgrade.influxdb_shard_info:
     meta_dir: "{{ influxdb_node.settings.meta_dir }}"
     data_dir: "{{ influxdb_node.settings.data_dir }}"
@@ -39,19 +39,19 @@
   failed_when: false
   when:
     - influxdb_node.settings is not none
-    - not influxdb_node | dbfleet.upgrade.influxdb('served_from', __influxdb_look.folders, __influxdb_answer)
+    - not influxdb_node | dbfleet.upgrade.influxdb('served_from', __influxdb_inspection.folders, __influxdb_info)
 
-- name: Read the package that the node's own repositories offer
+- name: Read the package from the node's repositories
   ansible.builtin.include_tasks: offer.yml
   when:
     - influxdb_offer.source | default('') == 'repository'
     - influxdb_node.resume is none
     - __influxdb_runs != fleet_target_version or __influxdb_has_raft
   vars:
-    __influxdb_runs: "{{ (__influxdb_answer | default({})).version | default(influxdb_node.version) }}"
+    __influxdb_runs: "{{ (__influxdb_info | default({})).version | default(influxdb_node.version) }}"
     __influxdb_has_raft: "{{ (influxdb_folders.metastore | default({})).raft | default(false) }}"
 
-- name: Note what was detected
+- name: Record the node's state
   ansible.builtin.set_fact:
     influxdb_node: "{{ __influxdb_node }}"
     influxdb_metastore: {}
@@ -59,12 +59,12 @@
     influxdb_uses_snapshot: false
     influxdb_unproved: "{{ __influxdb_node | dbfleet.upgrade.influxdb('unproved', hostvars['localhost'].fleet_run.direction, influxdb_restores) }}"
     fleet_kept: "{{ __influxdb_node | dbfleet.upgrade.influxdb('kept', influxdb_restores) }}"
-    fleet_unprotected_conffiles: "{{ __influxdb_look.node.unprotected_conffiles }}"
+    fleet_unprotected_conffiles: "{{ __influxdb_inspection.node.unprotected_conffiles }}"
     fleet_node: "{{ __influxdb_node | dbfleet.upgrade.influxdb('summary', influxdb_offer, fleet_cluster, fleet_rank | int) }}"
   vars:
-    __influxdb_node: "{{ influxdb_node | dbfleet.upgrade.influxdb('asked', __influxdb_asked, influxdb_folders, __influxdb_old, __influxdb_wishes) }}"
-    __influxdb_wishes:
+    __influxdb_node: "{{ influxdb_node | dbfleet.upgrade.influxdb('asked', __influxdb_server, influxdb_folders, __influxdb_old, __influxdb_options) }}"
+    __influxdb_options:
       backup_kind: "{{ influxdb_backup }}"
       convert_shards: "{{ influxdb_convert_shards | bool }}"
     __influxdb_old: "{{ fleet_packages.old.version | default('') }}"
-    __influxdb_asked: "{{ none if influxdb_node.settings is none else __influxdb_answer }}"
+    __influxdb_server: "{{ none if influxdb_node.settings is none else __influxdb_info }}"

@@ -1,6 +1,6 @@
 ---
-# Takes the fingerprint, or counts the same as influxdb_baseline again; the answer is in __influxdb_print.
-- name: Count what the node holds
+# Sets __influxdb_fingerprint: a new fingerprint, or the comparison with influxdb_baseline.
+- name: Fingerprint the data by query
   dbfleet.upgrade.influxdb_fingerprint:
     host: "{{ influxdb_api.host }}"
     port: "{{ influxdb_api.port }}"
@@ -14,7 +14,7 @@
     values: true
     row_budget: "{{ influxdb_fingerprint_row_budget }}"
     baseline: "{{ influxdb_baseline or omit }}"
-  register: __influxdb_print
+  register: __influxdb_fingerprint
   delegate_to: "{{ influxdb_api_delegate }}"
   become: false
   vars:

@@ -6,6 +6,6 @@
   register: __influxdb_offered
   failed_when: false
 
-- name: Know it as one that was read on the controller
+- name: Record the repository package
   ansible.builtin.set_fact:
     influxdb_offer: "{{ __influxdb_offered }}"

@@ -21,7 +21,7 @@
     - name: Save the fingerprint before the rollback
       dbfleet.upgrade.node_note:
         path: "{{ influxdb_backup_dir }}/fingerprint.json"
-        content: "{{ __influxdb_print.fingerprint | to_json }}"
+        content: "{{ __influxdb_fingerprint.fingerprint | to_json }}"
   rescue:
     - name: Keep the fingerprint from before the upgrade
       ansible.builtin.set_fact:

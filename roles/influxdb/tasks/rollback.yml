@@ -1,5 +1,5 @@
 ---
-- name: Find the package of the old release
+- name: Locate the rollback package
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_package }}"
     version: "{{ fleet_plan_node.from }}"
@@ -7,14 +7,14 @@
     sources: [cache]
   register: __influxdb_old
 
-- name: Find the backup of the metastore
-  ansible.builtin.include_tasks: metastore.yml
+- name: Locate the metastore backup
+  ansible.builtin.include_tasks: read_metastore_backup.yml
   when: fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft')
 
 - name: Prepare the baseline for verifying the rollback
   ansible.builtin.import_tasks: baseline_rollback.yml
 
-- name: Put the old release back
+- name: Restore the old version
   dbfleet.upgrade.node_swap:
     state: restored
     id: "{{ fleet_plan_node.backup_id }}"
@@ -32,19 +32,19 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_swap
 
-- name: Note how the way back went
+- name: Record the rollback result
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb('swaps', __influxdb_swap) }}"
 
-- name: Ask the server
-  ansible.builtin.import_tasks: ask.yml
+- name: Query the server
+  ansible.builtin.import_tasks: query_server.yml
 
-- name: Fail unless the old release answers
+- name: Fail unless the old version responds
   ansible.builtin.fail:
-    msg: "{{ __influxdb_why }}"
-  when: __influxdb_why | length > 0
+    msg: "{{ __influxdb_error }}"
+  when: __influxdb_error | length > 0
   vars:
-    __influxdb_why: "{{ __influxdb_answer | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.from) }}"
+    __influxdb_error: "{{ __influxdb_info | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.from) }}"
 
-- name: Compare the data with what it was
+- name: Compare the data with the baseline
   ansible.builtin.import_tasks: compare.yml

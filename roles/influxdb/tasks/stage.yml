@@ -1,9 +1,9 @@
 ---
-- name: Settle what an earlier change left unproved
+- name: Save the verdict of an earlier, unverified change
   ansible.builtin.include_tasks: settle.yml
   when: influxdb_unproved | length > 0
 
-- name: Stage both releases
+- name: Stage the target and rollback packages
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: packages
@@ -14,8 +14,8 @@
       from: "{{ influxdb_node.version }}"
       sha256: "{{ influxdb_offer.sha256 | default('') }}"
 
-- name: Bring the old release up where a newer one was installed over its metadata
-  ansible.builtin.include_tasks: revive.yml
+- name: Start the old version if a newer one was installed over raft.db
+  ansible.builtin.include_tasks: start_old_version.yml
   when: influxdb_node.trap | length > 0
 
 - name: Stage the configuration

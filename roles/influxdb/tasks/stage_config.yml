@@ -9,7 +9,7 @@
     environment: "{{ influxdb_node.environment }}"
     dest: "{{ influxdb_staged_config }}"
 
-- name: Rehearse the start of the new release
+- name: Test that the new version starts with the configuration
   dbfleet.upgrade.influxdb_rehearsal:
     package: "{{ fleet_new_package.path }}"
     program: "{{ influxdb_program }}"
@@ -19,15 +19,15 @@
     environment_files: "{{ influxdb_node.service.environment_files }}"
   register: __influxdb_start
 
-- name: Fail where it would not start, or calls a setting deprecated
+- name: Fail if the test start failed or reported deprecated settings
   ansible.builtin.fail:
     msg: >-
-      {{ fleet_target_version }} does not start with this node's configuration, tried on empty folders: {{ __influxdb_why }}.
-      What to do: mend what the message names, in the configuration or beside it, and run again.
-  when: __influxdb_why | length > 0
+      {{ fleet_target_version }} does not start with this node's configuration (tested on empty directories): {{ __influxdb_error }}.
+      What to do: fix this error and run again.
+  when: __influxdb_error | length > 0
   vars:
-    __influxdb_why: "{{ __influxdb_start | dbfleet.upgrade.influxdb('rehearsed') }}"
+    __influxdb_error: "{{ __influxdb_start | dbfleet.upgrade.influxdb('rehearsed') }}"
 
-- name: Stage the converter of shards
+- name: Stage the shard converter
   ansible.builtin.include_tasks: stage_tsm.yml
   when: influxdb_convert_shards | bool and influxdb_node.shards.b1 | length > 0

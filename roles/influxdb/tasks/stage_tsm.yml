@@ -1,11 +1,11 @@
 ---
-# What is rehearsed with is what converts: the installation may replace or remove the program that is there now.
+# Use one copy for the rehearsal and the conversion: the installation may replace or remove the original.
 - name: Stage the converter
   vars:
     __influxdb_unpacked: "{{ fleet_state_dir }}/stage/unpacked"
     __influxdb_tsm: "{{ influxdb_tsm_program or (__influxdb_unpacked ~ (influxdb_program | dirname) ~ '/influx_tsm') }}"
   block:
-    - name: Unpack the new release
+    - name: Unpack the new version
       dbfleet.upgrade.node_package:
         name: "{{ fleet_new_package.name }}"
         version: "{{ fleet_new_package.version }}"
@@ -19,15 +19,14 @@
         get_checksum: false
       register: __influxdb_tsm_found
 
-    - name: Fail where there is none
+    - name: Fail if influx_tsm is missing
       ansible.builtin.fail:
         msg: >-
-          {{ influxdb_tsm_program or 'The new release\'s package' }} {{ 'is not there' if influxdb_tsm_program else 'brings no influx_tsm' }}.
-          Expected: the converter of b1 and bz1 shards. What to do: copy one of 0.10.3 or of 0.12 to 1.8.6 to the node and set
-          influxdb_tsm_program to its path.
+          {{ (influxdb_tsm_program ~ ' does not exist') if influxdb_tsm_program else 'The new package has no influx_tsm' }}.
+          What to do: copy influx_tsm of 0.10.3, or of 0.12 to 1.8.6, to the node and set influxdb_tsm_program to its path.
       when: not __influxdb_tsm_found.stat.exists
 
-    - name: Copy it
+    - name: Copy influx_tsm to the state directory
       ansible.builtin.copy:
         src: "{{ __influxdb_tsm }}"
         dest: "{{ influxdb_staged_tsm }}"

@@ -1,5 +1,5 @@
 ---
-# The baseline of an unverified change stays in force: a new one would take what is left for all there was.
+# An unverified change keeps its baseline, because a new one would hide any loss.
 - name: Compare the data with the baseline of the unverified change
   ansible.builtin.include_tasks: comparison.yml
   vars:

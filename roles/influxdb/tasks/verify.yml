@@ -1,28 +1,28 @@
 ---
-- name: Ask the server
-  ansible.builtin.include_tasks: ask.yml
+- name: Query the server
+  ansible.builtin.include_tasks: query_server.yml
   when: fleet_plan_node.state == 'upgrade'
 
-- name: Fail unless the target answers
+- name: Fail unless the target version responds
   ansible.builtin.fail:
-    msg: "{{ __influxdb_why }}"
-  when: __influxdb_why | length > 0
+    msg: "{{ __influxdb_error }}"
+  when: __influxdb_error | length > 0
   vars:
-    __influxdb_why: "{{ __influxdb_answer | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.to) }}"
+    __influxdb_error: "{{ __influxdb_info | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.to) }}"
 
-- name: Compare the data with what it was
+- name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
   when: fleet_plan_node.state == 'upgrade'
 
-- name: Settle what an earlier change left unproved
+- name: Save the verdict of an earlier, unverified change
   ansible.builtin.include_tasks: settle.yml
   when:
     - fleet_plan_node.state == 'nothing'
     - influxdb_unproved | length > 0
 
-- name: Note the proof
+- name: Record the verification result
   ansible.builtin.set_fact:
-    fleet_fingerprint: "{{ __influxdb_proof }}"
-    fleet_phase_detail: "{{ fleet_plan_node.to }} answers{{ (', ' ~ __influxdb_proof.sentence) if __influxdb_proof else '' }}"
+    fleet_fingerprint: "{{ __influxdb_result }}"
+    fleet_phase_detail: "{{ fleet_plan_node.to }} responds{{ (', ' ~ __influxdb_result.sentence) if __influxdb_result else '' }}"
   vars:
-    __influxdb_proof: "{{ fleet_fingerprint or influxdb_unproved.comparison | default({}) }}"
+    __influxdb_result: "{{ fleet_fingerprint or influxdb_unproved.comparison | default({}) }}"

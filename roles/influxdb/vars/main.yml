@@ -3,14 +3,14 @@ influxdb_packaged_config: /etc/influxdb/influxdb.conf
 influxdb_staged_config: "{{ fleet_state_dir }}/stage/influxdb.conf"
 influxdb_staged_tsm: "{{ fleet_state_dir }}/stage/influx_tsm"
 influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
-influxdb_served_config: "{{ influxdb_config_path or (__influxdb_look.node | dbfleet.upgrade.influxdb('config_path')) }}"
-influxdb_folders: "{{ {} if influxdb_node.settings is none else __influxdb_look.folders if __influxdb_shards is skipped else __influxdb_shards }}"
+influxdb_served_config: "{{ influxdb_config_path or (__influxdb_inspection.node | dbfleet.upgrade.influxdb('config_path')) }}"
+influxdb_folders: "{{ {} if influxdb_node.settings is none else __influxdb_inspection.folders if __influxdb_shards is skipped else __influxdb_shards }}"
 influxdb_restores: "{{ influxdb_rollback_data == 'snapshot' and hostvars['localhost'].fleet_run.direction == 'rollback' }}"
 
 # The node whose data is checked and verified. The role influxdb_enterprise passes a data node instead.
 influxdb_subject: "{{ influxdb_node }}"
 
-# Where the server answers whoever asks it.
+# The address of the HTTP API, as seen from influxdb_api_delegate.
 influxdb_api:
   host: "{{ influxdb_api_host or (influxdb_node.settings.http.host if influxdb_api_delegate == inventory_hostname
     else ansible_host | default(inventory_hostname)) }}"

@@ -1,16 +1,16 @@
 ---
-- name: Check what the upgrade would change
-  ansible.builtin.include_tasks: preflight_change.yml
+- name: Run the upgrade checks
+  ansible.builtin.include_tasks: preflight_upgrade.yml
   when:
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
     - influxdb_node.version != fleet_target_version
 
-- name: Look for copies of metadata that is lost
-  ansible.builtin.include_tasks: lost.yml
+- name: Search for copies of the lost metastore
+  ansible.builtin.include_tasks: find_metastore_copies.yml
   when: "'metastore-lost' in fleet_findings | map(attribute='id')"
 
-- name: Check for the way back
-  ansible.builtin.include_tasks: preflight_back.yml
+- name: Run the rollback checks
+  ansible.builtin.include_tasks: preflight_rollback.yml
   when:
     - hostvars['localhost'].fleet_run.direction != 'upgrade'
     - influxdb_node.settings is not none
@@ -22,6 +22,6 @@
     - influxdb_node.settings is not none
     - (fleet_kept.unfinished or fleet_kept.last) is not none
 
-- name: Look for what the node held before a change that was never proved
+- name: Verify an earlier, unverified change
   ansible.builtin.include_tasks: unproved.yml
   when: influxdb_unproved | length > 0

@@ -1,5 +1,5 @@
 ---
-- name: Look beside the server's folders and in the state folder
+- name: Search for copies of the metastore
   ansible.builtin.find:
     paths:
       - "{{ influxdb_node.settings.meta_dir | dirname }}"
@@ -9,6 +9,6 @@
     depth: 6
   register: __influxdb_copies_found
 
-- name: Tell of them
+- name: Add the copies to the finding
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings | dbfleet.upgrade.influxdb('with_copies', __influxdb_copies_found) }}"

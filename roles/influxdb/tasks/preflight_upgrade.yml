@@ -1,5 +1,5 @@
 ---
-- name: Merge the configuration into the new release's
+- name: Merge the configuration into the new version's
   dbfleet.upgrade.influxdb_config:
     path: "{{ influxdb_node.config_path }}"
     program: "{{ influxdb_program }}"
@@ -16,7 +16,7 @@
     - influxdb_node.trap | length == 0
     - influxdb_offer.conffiles is defined
 
-- name: See whether the running release would start again
+- name: Check that the running version can restart
   dbfleet.upgrade.influxdb_rehearsal:
     program: "{{ influxdb_program }}"
     config: "{{ influxdb_node.config_path }}"
@@ -30,29 +30,30 @@
     - influxdb_node.service.active
     - not influxdb_node.version | dbfleet.upgrade.influxdb('has_raft')
 
-- name: Ask whether the way back can be had
+- name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_package }}"
     version: "{{ influxdb_node.version }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache, installed]
   check_mode: true
-  register: __influxdb_back
+  register: __influxdb_rollback_source
   changed_when: false
   failed_when: false
   when:
     - not fleet_rollback_package
     - influxdb_node.resume is none
 
-- name: Note the findings
+- name: Record the findings
   ansible.builtin.set_fact:
-    fleet_findings: "{{ __influxdb_known | dbfleet.upgrade.influxdb('preflight', fleet_target_version, influxdb_offer, __influxdb_merge, __influxdb_former) }}"
+    fleet_findings: "{{ __influxdb_known
+      | dbfleet.upgrade.influxdb('preflight', fleet_target_version, influxdb_offer, __influxdb_merge, __influxdb_rollback_package) }}"
     fleet_config: "{{ __influxdb_merge | dbfleet.upgrade.influxdb('config_summary') }}"
   vars:
     __influxdb_known: "{{ influxdb_node | combine({'rehearsal': __influxdb_rehearsal}) }}"
-    __influxdb_former: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_back }}"
+    __influxdb_rollback_package: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_rollback_source }}"
 
-- name: See whether the new release can be installed
+- name: Check that the new version can be installed
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: installable

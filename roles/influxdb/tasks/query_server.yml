@@ -1,6 +1,6 @@
 ---
-# The answer is in __influxdb_answer, a refusal too.
-- name: Ask the server for its version, its metadata and its shards
+# Sets __influxdb_info, also if the request fails.
+- name: Query the InfluxDB version, metadata and shards
   dbfleet.upgrade.influxdb_info:
     host: "{{ influxdb_api.host }}"
     port: "{{ influxdb_api.port }}"
@@ -11,7 +11,7 @@
     password: "{{ influxdb_admin_password or omit }}"
     timeout: "{{ influxdb_timeout }}"
     gather: "{{ ['version', 'metadata', 'shards'] + (influxdb_node | dbfleet.upgrade.influxdb('asked_for_names')) }}"
-  register: __influxdb_answer
+  register: __influxdb_info
   failed_when: false
   delegate_to: "{{ influxdb_api_delegate }}"
   become: false

@@ -1,13 +1,13 @@
 ---
-- name: Take everything anew
+- name: Repeat the backup
   ansible.builtin.include_tasks: backup.yml
   when: influxdb_attempt | int > 1
 
-- name: Find the backup of the metastore
-  ansible.builtin.include_tasks: metastore.yml
+- name: Locate the metastore backup
+  ansible.builtin.include_tasks: read_metastore_backup.yml
   when: fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft')
 
-- name: Change the release
+- name: Swap to the target version
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
@@ -21,7 +21,7 @@
     keep:
       - "{{ influxdb_node.settings.meta_dir }}"
     folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"
-    # The unit of 1.8.7 and later waits for an answer at the packaged address, for ever.
+    # The unit of 1.8.7 and later waits indefinitely for a response on the default address.
     keep_unit: true
     storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
@@ -35,16 +35,16 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_swap
 
-- name: Note how the change went
+- name: Record the swap result
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb('swaps', __influxdb_swap) }}"
     fleet_phase_detail: "{{ fleet_plan_node.to }} serves, down for {{ __influxdb_swap | dbfleet.upgrade.influxdb('downtime') }}"
     influxdb_attempt: "{{ influxdb_attempt | int + 1 }}"
 
-# Metadata that changed between its backup and the stop made the swap go back. Points in the log of a shard did so too: the old
-# release has emptied that log when it started again.
-- name: Try again
-  ansible.builtin.include_tasks: attempt.yml
+# The swap rolls back if the metadata changed after its backup, or if a b1 or bz1 shard has unflushed points. The restart of
+# the old version flushes them.
+- name: Retry the swap
+  ansible.builtin.include_tasks: swap.yml
   when:
     - fleet_swap.reason in ['metastore-stale', 'shards-unflushed']
     - influxdb_attempt | int <= influxdb_metastore_attempts | int

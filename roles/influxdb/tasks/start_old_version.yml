@@ -1,7 +1,6 @@
 ---
-# A newer release that was installed over raft.db does not start on it, and nothing has been changed there: the old one goes on
-# with it. Its package is the one that was just staged as the way back.
-- name: Bring the old release up
+# A newer version refuses to start on raft.db and leaves it intact, so the staged rollback package can still use it.
+- name: Reinstall and start the old version
   dbfleet.upgrade.node_swap:
     id: "{{ influxdb_node.trap.swap }}"
     state_dir: "{{ fleet_state_dir }}"
@@ -15,23 +14,23 @@
     timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
 
-- name: Keep what was found before
+- name: Save the earlier findings
   ansible.builtin.set_fact:
     __influxdb_findings: "{{ fleet_findings }}"
 
-- name: Look at the node again
+- name: Inspect the node again
   ansible.builtin.include_tasks: detect.yml
 
-- name: Check what could not be checked while it was down
+- name: Repeat the preflight with the server running
   ansible.builtin.include_tasks: preflight.yml
 
-- name: Fail where something speaks against the upgrade
+- name: Fail if the preflight found blockers
   ansible.builtin.fail:
     msg: >-
-      {{ fleet_plan_node.from }} serves again, and goes on doing so:
+      {{ fleet_plan_node.from }} is running again, but the preflight refuses the upgrade:
       {{ fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | join('; ') }}
   when: fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | length > 0
 
-- name: Note all findings
+- name: Record all findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ __influxdb_findings + fleet_findings }}"

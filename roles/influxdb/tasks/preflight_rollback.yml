@@ -1,27 +1,26 @@
 ---
-# Only the way back to 0.10 and 0.11 loses something: their metadata is that from before the upgrade. A change that did not
-# end is undone without a question: its node may not serve at all.
-- name: See which completed change would be undone
+# Only a rollback to 0.10 or 0.11 loses metadata. An unfinished change is rolled back unconditionally: its node may be down.
+- name: Identify the completed upgrade to roll back
   ansible.builtin.set_fact:
     influxdb_undone: "{{ (none if fleet_kept.unfinished or not __influxdb_rollback else fleet_kept.last) or {} }}"
   vars:
     __influxdb_rollback: "{{ hostvars['localhost'].fleet_run.direction == 'rollback' }}"
 
-- name: See whether the new release has metadata of its own
+- name: Check whether meta.db exists
   ansible.builtin.stat:
     path: "{{ influxdb_node.settings.meta_dir }}/meta.db"
   register: __influxdb_meta_db
   when: influxdb_undone.source | default('') | dbfleet.upgrade.influxdb('has_raft')
 
-- name: Compare the metadata with what it was
+- name: Compare the metadata with its backup
   when: __influxdb_meta_db.stat.exists | default(false)
   block:
-    - name: Read the note of the metadata's backup
+    - name: Read the record of the metastore backup
       ansible.builtin.slurp:
         src: "{{ fleet_state_dir }}/backup/{{ influxdb_undone.id }}/metastore/verified.json"
-      register: __influxdb_note_of_backup
+      register: __influxdb_backup_record
 
-    - name: Read both
+    - name: Read the backed-up and the current metastore
       dbfleet.upgrade.influxdb_metastore_info:
         path: "{{ item }}"
       loop:
@@ -31,9 +30,9 @@
         label: "{{ item | basename }}"
       register: __influxdb_metadata
       vars:
-        __influxdb_kept: "{{ __influxdb_note_of_backup.content | b64decode | from_json }}"
+        __influxdb_kept: "{{ __influxdb_backup_record.content | b64decode | from_json }}"
 
-    - name: Note what would be lost
+    - name: Report the metadata that the rollback loses
       ansible.builtin.set_fact:
         fleet_findings: "{{ __influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, influxdb_undone.source) }}"
       vars:

@@ -1,0 +1,117 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+accept-unknown:
+  severity: warning
+  meaning: "`fleet_accept` lists an id that no finding of this run has."
+  action: Check the spelling, or remove it.
+cluster-incomplete:
+  severity: error
+  meaning: The path changes all nodes of a cluster at once, and another member is refused.
+  action: Fix the findings of that member.
+config-unprotected:
+  severity: warning
+  meaning: After an earlier rollback, a package update would overwrite edited configuration files.
+  action: Mark the files as edited, as the finding describes.
+detect-failed:
+  severity: error
+  meaning: Inspecting the node failed.
+  action: Fix the error that the message quotes.
+disk-space:
+  severity: error
+  meaning: The backup and the packages need more space than the state directory has.
+  action: Free disk space, or set `fleet_state_dir`.
+file-diverted:
+  severity: warning
+  meaning: "`dpkg-divert` redirects a file of the package, so the file at the original path stays."
+  action: Check that it works with the new version.
+file-fixed:
+  severity: error
+  meaning: A file to be replaced is a mount point or immutable, or a directory of the package is read-only.
+  action: Run the command in the finding.
+machine-twice:
+  severity: error
+  meaning: Two inventory names refer to one machine, which would be changed twice at once.
+  action: Keep only one of them in the run.
+node-unreachable:
+  severity: blocker
+  meaning: Ansible cannot connect to the node.
+  action: Restore the connection, exclude the node, or accept the finding to continue without it.
+one-way:
+  severity: blocker
+  meaning: The path has no rollback.
+  action: Take a backup that you can restore, then accept the finding.
+package-arch:
+  severity: error
+  meaning: The package is for another architecture.
+  action: Set `fleet_package` to a matching package.
+package-conflicts:
+  severity: error
+  meaning: dpkg or rpm would refuse the package.
+  action: Fix the conflict that the finding quotes.
+package-displaces:
+  severity: [warning, error]
+  meaning: >-
+    Another package owns some of the new package's files. The upgrade removes it and a rollback reinstalls it. This is an error if it cannot be
+    removed.
+  action: Check that nothing else needs that package.
+package-held:
+  severity: info
+  meaning: The package is on hold. It is upgraded anyway and stays on hold.
+  action: None.
+package-manager:
+  severity: error
+  meaning: The package's format does not match how the product is installed on the node.
+  action: Set `fleet_package` per host or group.
+package-needs:
+  severity: error
+  meaning: The node lacks dependencies of the package.
+  action: Run the command in the finding.
+package-product:
+  severity: error
+  meaning: The package contains another product.
+  action: Set `fleet_package` to a matching package.
+package-repository:
+  severity: error
+  meaning: The node's repositories lack the target version, or their package is damaged.
+  action: Update the package lists, or give the package as a file or URL.
+package-unchecked:
+  severity: error
+  meaning: Querying dpkg or rpm failed.
+  action: Fix the error that the message quotes.
+package-unfinished:
+  severity: error
+  meaning: An installation or removal of the running version's package is incomplete.
+  action: Run the command in the finding, or reinstall the package.
+package-version:
+  severity: error
+  meaning: The package does not contain the target version.
+  action: Correct `fleet_package` or `fleet_target_version`.
+restart-differs:
+  severity: blocker
+  meaning: A restart would change the service's user, configuration, environment or limits, or pick up a file that was modified since the start.
+  action: Restart the service at a convenient time, check it, and run again.
+restart-prevented:
+  severity: error
+  meaning: The service runs but cannot be restarted, because its unit is masked or its binary is missing.
+  action: Run `systemctl unmask`, or restore the binary.
+rollback-none:
+  severity: blocker
+  meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.
+  action: Set `fleet_rollback_package`. If you accept the finding, a failed upgrade cannot be rolled back.
+rollback-removed:
+  severity: error
+  meaning: The `cleanup` playbook removed the backup that the rollback needs.
+  action: Restore the node from your own backup.
+swap-unfinished:
+  severity: error
+  meaning: An upgrade to another target version was interrupted.
+  action: Finish it with that target, or run the `recover` playbook.
+verification-partial:
+  severity: blocker
+  meaning: Part of the data cannot be compared.
+  action: Raise the limit that the message names, or accept the finding.
+version-path:
+  severity: error
+  meaning: No path leads from the installed version to the target.
+  action: Choose the target that the message suggests.

@@ -1,0 +1,211 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+api-credentials:
+  severity: error
+  meaning: The login failed, or the user is not an administrator.
+  action: Set `influxdb_admin_user` and `influxdb_admin_password`.
+api-off:
+  severity: error
+  meaning: The HTTP API is disabled or only on a Unix socket, so the data cannot be verified.
+  action: Set `[http] enabled = true`. `bind-address = "127.0.0.1:8086"` keeps it local.
+api-tls:
+  severity: error
+  meaning: The certificate is untrusted, expired or for another host, or only one side uses HTTPS.
+  action: Set `influxdb_ca_path`, `influxdb_api_host` or `influxdb_api_port`, or renew the certificate.
+api-unreachable:
+  severity: error
+  meaning: The HTTP API did not respond in time, or the response is not from InfluxDB.
+  action: Check `influxdb_api_host`, `influxdb_api_port` and `influxdb_timeout`.
+backup-kind:
+  severity: error
+  meaning: The running version cannot make this kind of backup. `portable` needs 1.5.
+  action: Change `influxdb_backup`.
+config-admin:
+  severity: warning
+  meaning: The web interface on port 8083 is enabled, and 1.3 removes it.
+  action: Inform its users.
+config-backup-address:
+  severity: warning
+  meaning: From 1.3, port 8088 listens on 127.0.0.1 by default.
+  action: For remote backups, set `bind-address = ":8088"` behind a firewall. The port has no authentication.
+config-dropped:
+  severity: warning
+  meaning: The target no longer reads settings that you changed.
+  action: Check that you do not depend on them.
+config-environment:
+  severity: blocker
+  meaning: The service has `INFLUXDB_*` variables that the running version ignores and the target applies.
+  action: Remove them and restart the service, or accept the finding.
+config-findings-unchecked:
+  severity: error
+  meaning: The configuration could not be merged.
+  action: Fix the error that the message quotes.
+config-max-row-limit:
+  severity: [info, warning]
+  meaning: "`max-row-limit` truncates query results. The old default is dropped (info), and any other value is kept (warning)."
+  action: Set the limit that you want, or 0 for none.
+config-unknown:
+  severity: warning
+  meaning: The running version ignores some keys, so they are not carried over.
+  action: Correct misspellings. Set keys of the new version after the upgrade.
+config-unreadable:
+  severity: error
+  meaning: The configuration is missing, is not TOML, or has a value of the wrong type.
+  action: Correct it, or set `influxdb_config_path`.
+data-damaged:
+  severity: blocker
+  meaning: A file is damaged or missing, and the running server has not noticed.
+  action: Do not restart. Save the data by query, or restore the file. If you accept the finding, the report lists the shard as not compared.
+data-missing:
+  severity: blocker
+  meaning: An earlier change left differences.
+  action: See [Data verification](../verification.md#results).
+data-unserved:
+  severity: warning
+  meaning: The running version does not return data that its files hold, or a tag selects the wrong series.
+  action: Check the log. Rebuild the index if you need the data.
+database-name:
+  severity: blocker
+  meaning: A database name contains a slash or backslash, or is `..`. Versions 0.10 to 1.0 do not find its data after a restart.
+  action: Copy the data into another database while the server runs, then drop this one.
+index-mixed:
+  severity: warning
+  meaning: A database has both inmem and tsi1 shards, or will with its next shard. InfluxDB then refuses `DELETE`.
+  action: Convert it to the type in `index-version`.
+index-rebuild:
+  severity: [info, warning]
+  meaning: A rollback [rebuilds indexes](../influxdb_indexes.md#rollback), which adds downtime.
+  action: With millions of series, raise `influxdb_ready_timeout`.
+index-rollback-inmem:
+  severity: warning
+  meaning: A rollback to 1.3 changes tsi1 shards to inmem.
+  action: Check the node's memory.
+index-tsi1:
+  severity: blocker
+  meaning: The node has tsi1 indexes of 1.3. Later versions cannot read them and do not serve those shards.
+  action: Stop the service and remove each `index` directory. Continue with inmem, or rebuild with the target's `influx_inspect`.
+measurement-name:
+  severity: warning
+  meaning: After a restart, 0.10 to 0.12 return nothing for measurements with a space or comma in the name. Later versions serve them again.
+  action: None. After a rollback they stay hidden until the next upgrade.
+metadata-since:
+  severity: blocker
+  meaning: A rollback to 0.10 or 0.11 loses the metadata that was created since the upgrade.
+  action: Export what you need, then accept the finding.
+metastore-cluster:
+  severity: error
+  meaning: The node belongs to a 0.10 or 0.11 cluster. No later open source version supports clustering.
+  action: Move to InfluxDB Enterprise with the vendor's help, or export and import the data.
+metastore-gone:
+  severity: error
+  meaning: "`raft.db` was removed while 0.10 or 0.11 still runs."
+  action: Do not stop the server. Save the metadata as the finding describes.
+metastore-lost:
+  severity: blocker
+  meaning: The server knows none of the databases on its disk, because `raft.db` or `meta.db` was removed.
+  action: Restore the meta directory, or export the points as the finding describes.
+metastore-raft:
+  severity: error
+  meaning: A newer version was installed over 0.10 or 0.11 and does not start. No data is lost while `raft.db` exists.
+  action: Set `fleet_rollback_package` to the old version's package. See [Upgrading from 0.10 and 0.11](../influxdb_metastore.md).
+metastore-trap:
+  severity: warning
+  meaning: As `metastore-raft`, but the old package is available. The run starts the old version first.
+  action: None.
+ownership-data:
+  severity: blocker
+  meaning: The service's user does not own all files in the data directory.
+  action: Run the `chown -R` in the finding.
+ownership-meta:
+  severity: blocker
+  meaning: The service's user does not own all files in the meta directory.
+  action: Run the `chown -R` in the finding.
+ownership-wal:
+  severity: blocker
+  meaning: The service's user does not own all files in the WAL directory.
+  action: Run the `chown -R` in the finding.
+package-mismatch:
+  severity: error
+  meaning: The installed version differs from the running one.
+  action: Restart the service, or install the running version.
+package-none:
+  severity: error
+  meaning: No installation of InfluxDB was recognized.
+  action: Check `influxdb_package` and `influxdb_program`, or install the package of the running version.
+process-foreign:
+  severity: error
+  meaning: The service is stopped, and an influxd runs outside it.
+  action: Set `influxdb_service`, or stop that process and start the service.
+restart-fails:
+  severity: error
+  meaning: The running version failed a test start with the service's user, configuration and environment.
+  action: Fix what the message names, such as a missing certificate or `types.db`.
+rollback-baseline:
+  severity: warning
+  meaning: The new version could not be queried, so the rollback is compared with the fingerprint from before the upgrade.
+  action: Check the data written since.
+series-compacted:
+  severity: warning
+  meaning: A tsi1 database has a compacted series file, so tag filters can select the wrong series.
+  action: Rebuild [the index](../influxdb_indexes.md#repairing-a-node).
+series-limits:
+  severity: warning
+  meaning: The upgrade crosses 1.0 or 1.1, which limit series and tag values. Stored data loads, but writes beyond a limit fail.
+  action: Count the series and tag values of the largest database, and raise the limits if needed.
+service-not-running:
+  severity: error
+  meaning: The service is stopped, so its data cannot be checked.
+  action: Start it and check that it responds.
+service-unknown:
+  severity: error
+  meaning: The service manager has no service of that name.
+  action: Set `influxdb_service`, or install the packaged service.
+shards-b1:
+  severity: error
+  meaning: The node has b1 or bz1 shards. Later versions start without their data, and no backup includes them.
+  action: "Set `influxdb_convert_shards: true`."
+shards-convert:
+  severity: warning
+  meaning: This run converts b1 or bz1 shards while the service is stopped.
+  action: Allow for the downtime.
+shards-elsewhere:
+  severity: error
+  meaning: The server has files open that a restart would not find, because they were moved or mounted over, or the configuration changed.
+  action: Correct the configuration, mounts or links before the service stops for any reason.
+shards-hidden:
+  severity: error
+  meaning: A version before 1.5 mistakes the series files of a newer version for shards, which hides real shards.
+  action: Follow the steps in the finding.
+shards-interrupted:
+  severity: error
+  meaning: An interrupted `influx_tsm` left `ID.tsm` directories, which may hold a shard's only copy.
+  action: "Set `influxdb_convert_shards: true` to finish complete conversions and move the rest aside."
+shards-room:
+  severity: error
+  meaning: The converted shards may not fit beside the originals.
+  action: Free disk space in the data directory.
+shards-unknown:
+  severity: error
+  meaning: The data directory has files in an unknown format where shards belong.
+  action: Inspect them, and move them away if they are not shards.
+snapshot-copy:
+  severity: warning
+  meaning: Hard links are not possible, so the snapshot is a copy.
+  action: Allow time for it.
+snapshot-none:
+  severity: warning
+  meaning: The node is compared by query.
+  action: Pause overwrites and deletes, or free disk space.
+snapshot-restore:
+  severity: warning
+  meaning: The rollback restores the snapshot.
+  action: Check which writes that leaves out.
+snapshot-unusable:
+  severity: error
+  meaning: The snapshot is missing or damaged, or there is no space to restore it.
+  action: Fix the cause, or keep the current data.
+target-superseded:
+  severity: warning
+  meaning: The target is 1.12.2 or 1.12.3, which have known defects.
+  action: Upgrade to 1.12.4.
