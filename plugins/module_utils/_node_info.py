@@ -27,6 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service_info
     init_system,
     service,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import (
     architecture,
     package,
@@ -64,8 +65,7 @@ def describe(options, run, now, root=""):
     # type: (Dict[str, Any], Callable[[List[str]], Any], float, str) -> Dict[str, Any]
     """Return everything node_info tells. options: package, program, service, environment_prefix, state_dir, others, files."""
     init = init_system(run, root)
-    prefix = options["environment_prefix"]
-    products = [_product(names, prefix, init, run, root) for names in [options] + options["others"]]
+    products = [_product(names, options, init, run, root) for names in [options] + options["others"]]
     return {
         "node": dict(
             products[0],
@@ -79,17 +79,20 @@ def describe(options, run, now, root=""):
     }
 
 
-def _product(names, prefix, init, run, root):
-    # type: (Dict[str, Any], str, str, Callable[[List[str]], Any], str) -> Dict[str, Any]
+def _product(names, options, init, run, root):
+    # type: (Dict[str, Any], Dict[str, Any], str, Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return what is there of one product. names: package, program, service."""
     processes = procfs.find(names["program"], root + "/proc")
     found = service(names["service"], init, processes, run, root)
     for process in processes:
         process["service"] = belongs(process, found, root)
         process["unit"] = procfs.service_unit(process["pid"], root + "/proc")
-    main = found["pid"]
+    main, prefix = found["pid"], options["environment_prefix"]
+    packaged = package(names["package"], run, root)
+    if not packaged["installed"]:
+        packaged.update(installation.detect(names, found, processes, options["state_dir"], run))
     return {
-        "package": package(names["package"], run, root),
+        "package": packaged,
         "service": found,
         "processes": processes,
         "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},

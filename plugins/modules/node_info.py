@@ -114,8 +114,9 @@ node:
       type: dict
     package:
       description:
-        - C(manager) (dpkg, rpm or none), C(installed), C(name), C(version) (C(1.3.9-1)), C(upstream) (C(1.3.9)), C(arch), C(status)
-          (of dpkg, for example C(install ok installed) or C(install ok half-configured)).
+        - C(manager) (dpkg, rpm, archive or none), C(installed), C(name), C(version) (C(1.3.9-1)), C(upstream) (C(1.3.9)), C(arch),
+          C(status) (of dpkg, for example C(install ok installed) or C(install ok half-configured)).
+        - C(binary), for InfluxDB installed from an archive, is the path of the server binary.
         - C(conffiles), a list of C(path) and C(modified), which is null where it cannot be told, as for a file that was removed.
       type: dict
     unprotected_conffiles:

@@ -44,6 +44,11 @@ options:
     type: list
     elements: path
     default: []
+  binary:
+    description:
+      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
+      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
+    type: path
 attributes:
   check_mode:
     support: full
@@ -82,7 +87,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 manager:
-  description: What was asked, V(dpkg) or V(rpm).
+  description: The installation method, V(dpkg), V(rpm) or V(archive).
   returned: success
   type: str
 status:
@@ -172,6 +177,7 @@ def main():
             "relations": {"type": "dict", "default": {}},
             "files": {"type": "list", "elements": "path", "default": []},
             "replaced": {"type": "list", "elements": "path", "default": []},
+            "binary": {"type": "path"},
         },
         supports_check_mode=True,
     )

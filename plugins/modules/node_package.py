@@ -64,6 +64,11 @@ options:
   unpack:
     description: A folder into which the package's files are unpacked too, in place of what is there.
     type: path
+  binary:
+    description:
+      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
+      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
+    type: path
 attributes:
   action:
     support: full
@@ -165,7 +170,8 @@ SOURCES = ["file", "cache", "repository", "installed"]
 def keep(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of the module."""
-    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"])
+    binary = options.get("binary")
+    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"], binary=binary)
     sources = {
         "file": staging.File(options["path"], packages),
         "cache": staging.Cache(packages),
@@ -176,7 +182,7 @@ def keep(options, check_mode):
     found = staging.obtain(chosen, wanted, options["dest"], packages, check_mode)
     if not options["unpack"] or check_mode:
         return found
-    staging.unpack(found["path"], options["unpack"])
+    staging.unpack(found["path"], options["unpack"], binary)
     return dict(found, changed=True)
 
 
@@ -193,6 +199,7 @@ def main():
             "path": {"type": "path"},
             "sha256": {"type": "str"},
             "unpack": {"type": "path"},
+            "binary": {"type": "path"},
         },
         required_by={"src": ["sha256"], "path": ["sha256"]},
         supports_check_mode=True,

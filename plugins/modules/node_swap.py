@@ -49,6 +49,11 @@ options:
     description: Folder for copies, the state of the swap (C(swap.json)) and what its programs print (C(swap.log)). Readable by root only.
     type: path
     default: /var/lib/dbfleet
+  binary:
+    description:
+      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
+      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
+    type: path
   service:
     description: Name of the service. With O(state=swapped) it has to be running, unless O(serving=false).
     type: str
@@ -580,6 +585,7 @@ ARGUMENTS = {
     "id": {"type": "str", "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "service": {"type": "str", "required": True},
+    "binary": {"type": "path"},
     "package": {"type": "dict", "options": PACKAGE},
     "rollback_package": {"type": "dict", "options": PACKAGE},
     "displaced": {"type": "list", "elements": "dict", "options": PACKAGE, "default": []},

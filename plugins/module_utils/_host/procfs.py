@@ -209,7 +209,8 @@ def _program_path(exe, args, program):
     A service written in a script has the interpreter as its executable. Scripts below /etc are those that start services.
     """
     path = exe[: -len(DELETED)] if exe.endswith(DELETED) else exe
-    if os.path.basename(path) == program:
+    is_link = os.path.basename(args[0]) == program and os.path.realpath(args[0]) == path  # such as influxd -> influxd-1.8.10
+    if os.path.basename(path) == program or is_link:
         return path
     script = args[1] if len(args) > 1 and INTERPRETER.match(os.path.basename(path)) else ""
     return script if os.path.basename(script) == program and not script.startswith("/etc/") else None

@@ -87,7 +87,7 @@ def rehearse(params, show, clock, sleep):
         return _rehearse(params["program"], params, show, clock, sleep)
     unpacked = params["package"] + ".unpacked"  # beside it: programs may not be allowed to run in /tmp
     try:
-        staging.unpack(params["package"], unpacked)
+        staging.unpack(params["package"], unpacked, params["program"])
         return _rehearse(unpacked + params["program"], params, show, clock, sleep)
     finally:
         shutil.rmtree(unpacked, ignore_errors=True)

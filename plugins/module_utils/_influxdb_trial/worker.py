@@ -80,7 +80,7 @@ class Worker(object):
         # type: () -> str
         if not self._params["package"]:
             return self._params["program"]
-        staging.unpack(self._params["package"], self._workspace.package)
+        staging.unpack(self._params["package"], self._workspace.package, self._params["program"])
         packaged = self._workspace.package + self._params["program"]
         if not os.path.isfile(packaged):
             raise FleetError("The package does not contain {0}".format(self._params["program"]))

@@ -117,6 +117,26 @@ class Conffiles(object):
         return found
 
 
+class NoConffiles(Conffiles):
+    """The empty records of an archive install, which never installs configuration files."""
+
+    def listed(self, name):
+        # type: (str) -> List[Conffile]
+        return []
+
+    def is_tainted(self, name):
+        # type: (str) -> bool
+        return False
+
+    def record(self, name):
+        # type: (str) -> None
+        """There is no record to save."""
+
+    def mark_deleted(self, name, paths):
+        # type: (str, List[str]) -> None
+        """There is no record to change."""
+
+
 def _write_substitute(location, target):
     # type: (str, str) -> None
     """A deleted file gets a blank substitute: the package manager only respects the deletion of a file that it has on record."""

@@ -15,6 +15,7 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
 
@@ -31,6 +32,9 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return everything node_install_info tells. package: name, version, arch, relations, files; replaced: paths of files."""
+    if package.get("binary"):
+        targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
+        return {"manager": "archive", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": fixed(targets, [], mounts)}
     manager = installed.package(package["name"], run)["manager"]
     asked = rpm_dependencies if manager == "rpm" else deb_dependencies
     return dict(asked.obstacles(package, run), manager=manager, fixed=fixed(replaced, package["files"], mounts))

@@ -4,7 +4,7 @@
 
 """Package files that are kept ready on a node: found, downloaded, or remade from what is installed, and proved.
 
-packages, a parameter of most functions, is what knows the node's kind of them: Debs or Rpms.
+packages, a parameter of most functions, is what knows the node's kind of them: Debs, Rpms or Archives.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,6 +26,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock,
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.rebuild import Archives
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
 
@@ -44,22 +46,26 @@ FOR_ALL = ("all", "noarch")
 """What packages say that fit every architecture."""
 
 
-def wanted_here(name, version, arch=None, digest=None, run=run_command):
-    # type: (str, str, Optional[str], Optional[str], Callable[[List[str]], Any]) -> Tuple[Any, Wanted]
+def wanted_here(name, version, arch=None, digest=None, run=run_command, binary=None):
+    # type: (str, str, Optional[str], Optional[str], Callable[[List[str]], Any], Optional[str]) -> Tuple[Any, Wanted]
     """Return what knows the node's kind of packages, and the wanted one: for this node, unless arch is given."""
+    if binary:
+        return Archives(binary, run), Wanted(name, version, arch or installation.architecture(binary), digest)
     found = installed.package(name, run)
     if found["manager"] == "rpm":
         return Rpms(run), Wanted(name, version, arch or found["arch"], digest)
     return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest)
 
 
-def unpack(path, folder):
-    # type: (str, str) -> None
+def unpack(path, folder, binary=None):
+    # type: (str, str, Optional[str]) -> None
     """Unpack a package's files into a folder, in place of what a run that was killed may have left there."""
     shutil.rmtree(folder, ignore_errors=True)
     os.mkdir(folder, 0o700)
-    packages = Rpms() if path.endswith(Rpms.ending) else Debs()
-    packages.unpack(path, folder)
+    if binary and path.endswith(Archives.ending):
+        Archives(binary).unpack(path, folder)
+    else:
+        (Rpms() if path.endswith(Rpms.ending) else Debs()).unpack(path, folder)
 
 
 def obtain(sources, wanted, dest, packages, check_mode=False):
@@ -68,7 +74,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
 
     Raises FleetError (reason no-rollback-package, tried: source -> why not) where none has it.
     """
-    kept = existing(dest, wanted)
+    kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms))
     if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
         return dict(kept, changed=False)
     if kept:  # rebuilt by an earlier version: rebuild it while that is still possible
@@ -101,10 +107,10 @@ def _swap_is_unfinished(dest):
     return swap is not None and swap["outcome"] not in ("swapped", "restored")
 
 
-def existing(dest, wanted):
-    # type: (str, Wanted) -> Optional[Dict[str, Any]]
+def existing(dest, wanted, formats=(Debs, Rpms)):
+    # type: (str, Wanted, Any) -> Optional[Dict[str, Any]]
     """Return what an earlier run left in dest if it is the wanted package and still whole."""
-    for note in sorted(glob.glob(os.path.join(dest, "*.deb.json")) + glob.glob(os.path.join(dest, "*.rpm.json"))):
+    for note in sorted(note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))):
         record = _read_note(note)
         path = note[: -len(".json")]
         published = record and (wanted.sha256 in (None, record["sha256"]) or record["source"] == "rebuilt")

@@ -8,14 +8,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import functools
+import os
 import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes, finish, launch, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import ArchiveManager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
@@ -75,8 +78,11 @@ def node_from(parameters, log):
         return launch(argv, log.path)
 
     service = manager(parameters["service"], start, finish)
-    packages = package_manager(parameters)(installer(log, start), time.sleep)
-    return Node(service, packages, Processes(), probe, old_probe, log, run_command, finish, time.time, monotonic, time.sleep)
+    binary = parameters.get("binary")
+    packages = ArchiveManager(binary, parameters["state_dir"]) if binary else package_manager(parameters)(installer(log, start), time.sleep)
+    # The tools of an archive install are beside the server.
+    run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
+    return Node(service, packages, Processes(), probe, old_probe, log, run, finish, time.time, monotonic, time.sleep)
 
 
 def package_manager(parameters, run=run_command):

@@ -216,7 +216,11 @@ def _process_remedy(node: Facts, target: Target) -> str:
 
 def _package_none(node: Facts, target: Target) -> str | None:
     package = node["package"]
-    return None if package.get("manager") and package.get("version") else "influxd was not installed from a package"
+    return (
+        None
+        if package.get("manager") and package.get("version")
+        else "influxd was not installed from a package or an archive"
+    )
 
 
 def _package_mismatch(node: Facts, target: Target) -> str | None:
@@ -305,7 +309,7 @@ CHECKS = (
         "influxd was installed from a package",
         ("package",),
         _package_none,
-        "install the package of the running release over it first, so that the files are known to the package manager",
+        "set influxdb_package to the package that owns influxd, or influxdb_service to the service that runs it",
     ),
     Check(
         "package-mismatch",

@@ -27,6 +27,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, A
         "verified": bool(node["server"]) and not node["state"]["unproved"],
         "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
         "package_manager": node["package"].get("manager") or "",
+        "binary": node["package"].get("binary", ""),
         "package": package_facts(package),
         "cluster": cluster,
         "rank": rank,

@@ -233,6 +233,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str
         "version": node["version"],
         "arch": node["package"]["arch"] or "",
         "package_manager": node["package"]["manager"] or "",
+        "binary": node["package"].get("binary", ""),
         "package": package_facts(package),
         "cluster": cluster,
         "compared_with_cluster": node["kind"] == DATA,

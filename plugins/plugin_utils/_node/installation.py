@@ -77,7 +77,7 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
         return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
     return [
         *(_of_rpm_status if found["manager"] == "rpm" else _of_status)(offer["name"], found["status"]),
-        *_of_relations(package, found["unmet"], _TOOLS[found["manager"]]),
+        *(_of_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
         *(_of_displaced(package, one) for one in found["displaced"]),
         *(_of_diverted(one) for one in found["diverted"]),
         *(

@@ -14,11 +14,12 @@ from pathlib import Path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import rebuild as deb_rebuild
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import debian, installer, model, redhat
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import archive, debian, installer, model, redhat
 
-_READERS = (_release, deb_rebuild, rpm_file, debian, installer, model, redhat)
+_READERS = (_release, deb_rebuild, rpm_file, tar_file, archive, debian, installer, model, redhat)
 
 
 def load(cache_dir: str, digest: str) -> model.Package | None:

@@ -23,18 +23,17 @@ from typing import BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import debian, redhat
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import archive, debian, redhat
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.installer import SUFFIX, read_installer
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.metadata_cache import load, store
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import AGAIN, Package, damaged
 
 _CHUNK = 1 << 20
 _DAMAGED = (tarfile.TarError, EOFError, lzma.LZMAError, zlib.error, gzip.BadGzipFile)
-_READERS = {debian.MAGIC: debian.read, redhat.MAGIC: redhat.read}
+_READERS = {debian.MAGIC: debian.read, redhat.MAGIC: redhat.read, archive.MAGIC: archive.read}
 
 _KINDS: tuple[tuple[bytes, str], ...] = (
-    (b"\x1f\x8b", "a gzip file, perhaps a tarball"),
-    (b"\xfd7zXZ", "an xz file, perhaps a tarball"),
+    (b"\xfd7zXZ", "an xz file"),
     (b"PK\x03\x04", "a zip file"),
     (b"\x7fELF", "an executable"),
     (b"#!", "a script"),
@@ -125,11 +124,11 @@ def _digest(file: BinaryIO, algorithm: str = "sha256") -> tuple[str, int]:
 
 def _not_a_package(path: str, head: bytes) -> FleetError:
     if not head:
-        return FleetError(f"{path} is empty", "a .deb or .rpm package", AGAIN)
+        return FleetError(f"{path} is empty", "a .deb or .rpm package, or a .tar.gz archive", AGAIN)
     start = head.lstrip(b"\xef\xbb\xbf \t\r\n")
     kind = next((text for magic, text in _KINDS if start.startswith(magic)), "a file of unknown type")
     return FleetError(
         f"{path} is not a package: it is {kind}",
-        "a .deb or .rpm package",
+        "a .deb or .rpm package, or a .tar.gz archive",
         "Check where it came from and fetch the package itself",
     )

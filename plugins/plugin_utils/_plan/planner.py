@@ -54,7 +54,7 @@ _OWN_BLOCKERS = (
     "values-extra",
     "values-unsent",
 )
-_PACKAGE_MANAGERS = ("dpkg", "rpm")
+_PACKAGE_MANAGERS = ("dpkg", "rpm", "archive")
 # How uname and rpm name what dpkg names otherwise.
 _ARCHITECTURES = {
     "noarch": "all",

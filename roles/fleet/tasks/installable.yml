@@ -6,6 +6,7 @@
     - name: Ask the node's package manager
       dbfleet.upgrade.node_install_info:
         name: "{{ fleet_offer.name }}"
+        binary: "{{ fleet_node.binary | default(omit, true) }}"
         version: "{{ fleet_offer.package_version }}"
         arch: "{{ fleet_offer.arch }}"
         relations: "{{ fleet_offer.relations }}"

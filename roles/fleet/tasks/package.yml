@@ -18,6 +18,7 @@
 - name: Stage the package
   dbfleet.upgrade.node_package:
     name: "{{ fleet_stage.name }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ fleet_stage.version }}"
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ __fleet_given.path | default(omit) }}"

@@ -2,6 +2,7 @@
 - name: Stage the new release
   dbfleet.upgrade.node_package:
     name: "{{ fleet_change.name }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ fleet_target_version }}"
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ fleet_packages.new.path | default(omit) }}"
@@ -13,6 +14,7 @@
 - name: Stage the way back
   dbfleet.upgrade.node_package:
     name: "{{ fleet_change.name }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ fleet_change.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ fleet_packages.old.path | default(omit) }}"

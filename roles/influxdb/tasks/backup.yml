@@ -19,7 +19,7 @@
 - name: Back up and verify the metastore
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: "{{ influxdb_backup_dir }}/metastore"
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     host: "{{ influxdb_node.settings.rpc.address }}"
     meta_dir: "{{ influxdb_node.settings.meta_dir }}"
     data_dir: "{{ influxdb_node.settings.data_dir }}"
@@ -33,7 +33,7 @@
 - name: Run influxd backup and verify the result
   dbfleet.upgrade.influxdb_backup:
     kind: "{{ influxdb_backup }}"
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     host: "{{ influxdb_node.settings.rpc.address }}"
     dest: "{{ influxdb_backup_dir }}/data"
     databases: "{{ influxdb_node | dbfleet.upgrade.influxdb('databases') }}"

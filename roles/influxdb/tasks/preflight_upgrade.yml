@@ -2,7 +2,7 @@
 - name: Merge the configuration into the new version's
   dbfleet.upgrade.influxdb_config:
     path: "{{ influxdb_node.config_path }}"
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     packaged: "{{ influxdb_offer.conffiles[influxdb_packaged_config] }}"
     from_version: "{{ influxdb_node.version }}"
     to_version: "{{ fleet_target_version }}"
@@ -18,7 +18,7 @@
 
 - name: Check that the running version can restart
   dbfleet.upgrade.influxdb_rehearsal:
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     config: "{{ influxdb_node.config_path }}"
     service: "{{ influxdb_service }}"
     user: "{{ influxdb_node.service.user }}"
@@ -33,6 +33,7 @@
 - name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_package }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ influxdb_node.version }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache, installed]

@@ -7,7 +7,7 @@
 
 - name: Record the location of the metastore backup
   ansible.builtin.set_fact:
-    influxdb_metastore: "{{ influxdb_node | dbfleet.upgrade.influxdb('metastore', __influxdb_note, __influxdb_folder, influxdb_program) }}"
+    influxdb_metastore: "{{ influxdb_node | dbfleet.upgrade.influxdb('metastore', __influxdb_note, __influxdb_folder, influxdb_binary) }}"
   vars:
     __influxdb_note: "{{ __influxdb_metastore_note.content | b64decode | from_json }}"
     __influxdb_folder: "{{ influxdb_backup_dir }}/metastore"

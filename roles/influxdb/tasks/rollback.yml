@@ -2,6 +2,7 @@
 - name: Locate the rollback package
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_package }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
@@ -17,6 +18,7 @@
 - name: Restore the old version
   dbfleet.upgrade.node_swap:
     state: restored
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_service }}"

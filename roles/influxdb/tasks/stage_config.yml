@@ -2,7 +2,7 @@
 - name: Stage the new configuration
   dbfleet.upgrade.influxdb_config:
     path: "{{ influxdb_node.config_path }}"
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     packaged: "{{ influxdb_offer.conffiles[influxdb_packaged_config] }}"
     from_version: "{{ influxdb_node.version }}"
     to_version: "{{ fleet_target_version }}"
@@ -12,7 +12,7 @@
 - name: Test that the new version starts with the configuration
   dbfleet.upgrade.influxdb_rehearsal:
     package: "{{ fleet_new_package.path }}"
-    program: "{{ influxdb_program }}"
+    program: "{{ influxdb_binary }}"
     staged_config: "{{ influxdb_staged_config }}"
     service: "{{ influxdb_service }}"
     user: "{{ influxdb_node.service.user }}"

@@ -3,11 +3,12 @@
 - name: Stage the converter
   vars:
     __influxdb_unpacked: "{{ fleet_state_dir }}/stage/unpacked"
-    __influxdb_tsm: "{{ influxdb_tsm_program or (__influxdb_unpacked ~ (influxdb_program | dirname) ~ '/influx_tsm') }}"
+    __influxdb_tsm: "{{ influxdb_tsm_program or (__influxdb_unpacked ~ (influxdb_binary | dirname) ~ '/influx_tsm') }}"
   block:
     - name: Unpack the new version
       dbfleet.upgrade.node_package:
         name: "{{ fleet_new_package.name }}"
+        binary: "{{ fleet_node.binary | default(omit, true) }}"
         version: "{{ fleet_new_package.version }}"
         dest: "{{ fleet_new_package.path | dirname }}"
         unpack: "{{ __influxdb_unpacked }}"

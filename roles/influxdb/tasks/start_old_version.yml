@@ -3,6 +3,7 @@
 - name: Reinstall and start the old version
   dbfleet.upgrade.node_swap:
     id: "{{ influxdb_node.trap.swap }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_service }}"
     serving: false

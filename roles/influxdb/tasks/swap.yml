@@ -10,6 +10,7 @@
 - name: Swap to the target version
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_service }}"
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"

@@ -1,4 +1,5 @@
 ---
+influxdb_binary: "{{ influxdb_node.package.binary | default(influxdb_program) }}"
 influxdb_packaged_config: /etc/influxdb/influxdb.conf
 influxdb_staged_config: "{{ fleet_state_dir }}/stage/influxdb.conf"
 influxdb_staged_tsm: "{{ fleet_state_dir }}/stage/influx_tsm"

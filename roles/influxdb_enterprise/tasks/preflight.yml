@@ -53,6 +53,7 @@
     - name: Ask whether the way back can be had
       dbfleet.upgrade.node_package:
         name: "{{ influxdb_enterprise_node.package.name }}"
+        binary: "{{ fleet_node.binary | default(omit, true) }}"
         version: "{{ influxdb_enterprise_node.version }}"
         dest: "{{ fleet_state_dir }}/stage"
         sources: [cache, installed]

@@ -3,6 +3,7 @@
 - name: Put the old release back
   dbfleet.upgrade.node_swap:
     state: restored
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_enterprise_node.service.name }}"

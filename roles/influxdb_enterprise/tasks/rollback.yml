@@ -2,6 +2,7 @@
 - name: Find the package of the old release
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_enterprise_node.package.name }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]

@@ -2,6 +2,7 @@
 - name: Change the release
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
+    binary: "{{ fleet_node.binary | default(omit, true) }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_enterprise_node.service.name }}"
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"

@@ -37,6 +37,7 @@
     - name: Stage the package
       dbfleet.upgrade.node_package:
         name: "{{ influxdb_package }}"
+        binary: "{{ fleet_node.binary | default(omit, true) }}"
         version: "{{ fleet_target_version }}"
         dest: "{{ fleet_state_dir }}/trial"
         src: "{{ fleet_packages.new.path | default(omit) }}"
@@ -47,7 +48,7 @@
     - name: Merge the configuration
       dbfleet.upgrade.influxdb_config:
         path: "{{ influxdb_node.config_path }}"
-        program: "{{ influxdb_program }}"
+        program: "{{ influxdb_binary }}"
         packaged: "{{ influxdb_offer.conffiles[influxdb_packaged_config] }}"
         from_version: "{{ influxdb_node.version }}"
         to_version: "{{ fleet_target_version }}"
@@ -61,7 +62,7 @@
     - name: Start the new version on a snapshot and verify it
       dbfleet.upgrade.influxdb_trial:
         package: "{{ __influxdb_rehearse_package.path }}"
-        program: "{{ influxdb_program }}"
+        program: "{{ influxdb_binary }}"
         config: "{{ fleet_state_dir }}/trial/influxdb.conf"
         service: "{{ influxdb_service }}"
         environment_files: "{{ influxdb_node.service.environment_files }}"

@@ -358,6 +358,7 @@ def test_the_planner_gets_what_it_compares() -> None:
         "verified": True,
         "arch": "amd64",
         "package_manager": "dpkg",
+        "binary": "",
         "cluster": "east",
         "rank": 2,
         "state_dir_free": 10**9,

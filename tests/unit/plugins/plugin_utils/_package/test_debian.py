@@ -180,7 +180,6 @@ def test_a_tar_archive_that_is_cut_inside_a_file_is_noticed(tmp_path: Path) -> N
         (b"<html><body>Sign in</body></html>", "a web page"),
         (b"\n <!DOCTYPE html>", "a web page"),
         (b'{"message": "not found"}', "a JSON document"),
-        (b"\x1f\x8b\x08", "a gzip file"),
         (b"\xfd7zXZ\x00", "an xz file"),
         (b"PK\x03\x04", "a zip file"),
         (b"\x7fELF", "an executable"),

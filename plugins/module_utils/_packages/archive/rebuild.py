@@ -1,0 +1,96 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Archives as a package format for staging: inspected, unpacked, or built from the installed binaries."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import functools
+import hashlib
+import os
+import tarfile
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import NoConffiles
+
+try:
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Archives(object):
+    """The counterpart of Debs and Rpms for the service that runs `binary`. Archives have no download cache and no repository."""
+
+    ending = tar_file.SUFFIX
+    cache = "the staging directory"
+
+    def __init__(self, binary, run=run_command):
+        # type: (str, Callable[..., Any]) -> None
+        self.binary = binary
+        self.run = run
+        self.conffiles = NoConffiles(run)
+
+    def file_name(self, record):
+        # type: (Dict[str, Any]) -> str
+        return "{name}_{version}_{arch}".format(**record) + self.ending
+
+    def fields(self, path):
+        # type: (str) -> Dict[str, str]
+        found, server = tar_file.describe(path), os.path.basename(self.binary)
+        if server not in found["binaries"]:
+            raise FleetError("{0} does not contain {1}".format(path, server))
+        return {"name": found["name"], "version": found["version"], "arch": found["arch"], "binary": self.binary}
+
+    def members(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return the SHA-256 of each file, by name."""
+        found = {}
+        for name, _member, stream in tar_file.entries(path):
+            digest = hashlib.sha256()
+            for chunk in iter(functools.partial(stream.read, 1 << 20), b""):
+                digest.update(chunk)
+            found[name] = digest.hexdigest()
+        return found
+
+    def unpack(self, path, root):
+        # type: (str, str) -> None
+        """Unpack the binaries below root, in the directory that the server has on the node."""
+        umask = os.umask(0o022)  # a rehearsal runs them as the service's user
+        try:
+            directory = root + os.path.normpath(os.path.dirname(self.binary))
+            if not os.path.isdir(directory):
+                os.makedirs(directory)
+        finally:
+            os.umask(umask)
+        destinations = {name: os.path.join(directory, name) for name in tar_file.BINARIES}
+        for entry in [root] + [destinations[name] for name in tar_file.extract(path, destinations)]:
+            os.chmod(entry, 0o755)
+
+    def cached(self, _name):
+        # type: (str) -> List[str]
+        return []
+
+    offered = cached
+
+    def installed(self, _name):
+        # type: (str) -> Dict[str, str]
+        return installation.fields(self.binary, self.run)
+
+    def files(self, _name):
+        # type: (str) -> List[Tuple[str, str]]
+        return sorted(installation.binaries(self.binary, self.run).items())
+
+    def build(self, name, files, directory):
+        # type: (str, List[Tuple[str, str]], str) -> str
+        """Pack the installed binaries for a rollback, and return the archive's path."""
+        path, top = os.path.join(directory, "package" + self.ending), "{name}-{version}/".format(**self.installed(name))
+        with tarfile.open(path, "w:gz", compresslevel=1, dereference=True) as archive:
+            for member, source in files:
+                archive.add(source, top + member)
+        return path
