@@ -46,5 +46,5 @@ def number(text):
 
 def is_open_cluster(text):
     # type: (str) -> bool
-    """Tell InfluxDB Cluster from InfluxDB Enterprise: its versions 1.0 to 1.2 are built on InfluxDB 1.8 (1.8.11-c1.2.0)."""
-    return bool(re.match(r"1\.(?:[89]|[1-9][0-9])\..*-c1\.[012]\.", canonical(text)))
+    """Tell InfluxDB Cluster from InfluxDB Enterprise: it builds low version numbers on InfluxDB 1.8 or later (1.8.11-c1.2.0)."""
+    return bool(re.match(r"1\.(?:[89]|[1-9][0-9])\..*-c1\.[0-7]\.", canonical(text)))

@@ -39,6 +39,11 @@ options:
     type: list
     elements: path
     default: []
+  deb_members:
+    description: For each .deb that dpkg must be able to decompress, C(deb_members) as M(dbfleet.upgrade.fleet_package) returns it.
+    type: list
+    elements: str
+    default: []
   replaced:
     description: Files that are replaced with the change, such as the configuration.
     type: list
@@ -97,6 +102,11 @@ status:
   returned: success
   type: str
   sample: install ok installed
+unreadable:
+  description: The entries of O(deb_members) whose compression dpkg does not support.
+  returned: on nodes with dpkg
+  type: list
+  elements: str
 unmet:
   description: What the package asks for and the node does not meet, in the words of dpkg or rpm.
   returned: success
@@ -176,6 +186,7 @@ def main():
             "arch": {"type": "str", "required": True},
             "relations": {"type": "dict", "default": {}},
             "files": {"type": "list", "elements": "path", "default": []},
+            "deb_members": {"type": "list", "elements": "str", "default": []},
             "replaced": {"type": "list", "elements": "path", "default": []},
             "binary": {"type": "path"},
         },

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Changes of a node's release, as the state folder tells of them, whatever the product."""
+"""Reads a node's version changes from its state directory."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from typing import Any
 Facts = Mapping[str, Any]
 
 PACKAGE = ("name", "version", "arch", "sha256", "size")
-"""What the planner and the report have to know of a package."""
+"""The package fields in plans and reports."""
 
 
 def read_note(result: Facts) -> dict[str, Any]:
-    """Return a note out of a file as slurp gave it, {} where there is none."""
+    """Return the JSON document in a slurp result, or {} if the file is missing."""
     if "content" not in result:
         return {}
     found: dict[str, Any] = json.loads(base64.b64decode(result["content"]))
@@ -27,17 +27,17 @@ def read_note(result: Facts) -> dict[str, Any]:
 
 
 def swap_id(*paths: str) -> re.Pattern[str]:
-    """Return how the swaps of these paths are named: PATH-FROM-TO."""
+    """Return the pattern of these paths' swap ids: PATH-FROM-TO."""
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-]+)-(?P<target>[^-]+)$")
 
 
 def is_over(change: Facts) -> bool:
-    """Say whether a change of the release came to its end; one that failed both ways did not."""
+    """Return whether a change finished. One whose rollback failed did not."""
     return bool(change.get("finished")) and change.get("outcome") != "failed"
 
 
 def unfinished(look: Facts, pattern: re.Pattern[str]) -> dict[str, str] | None:
-    """Return {id, source, target} of a swap that began on this node and did not end, or failed both ways, else None."""
+    """Return {id, source, target} of an unfinished swap, or None."""
     swap = look["state"].get("swap") or {}
     match = pattern.match(swap.get("id") or "")
     if not match or is_over(swap):
@@ -46,7 +46,7 @@ def unfinished(look: Facts, pattern: re.Pattern[str]) -> dict[str, str] | None:
 
 
 def recovery(node: Facts, pattern: re.Pattern[str]) -> dict[str, Any]:
-    """Return what the engine's recovery has to know: the change that began and did not end, and the last one that did."""
+    """Return the unfinished change, the last finished one, and whether the node is locked."""
     ids = [
         name
         for name in node["state"]["backups"]
@@ -61,17 +61,17 @@ def recovery(node: Facts, pattern: re.Pattern[str]) -> dict[str, Any]:
 
 
 def package_facts(package: Facts) -> dict[str, Any] | None:
-    """Return what the planner has to know of a package, the result of fleet_package; None where there is none."""
+    """Return the planner's fields of a fleet_package result, or None without a package."""
     return {key: package[key] for key in PACKAGE} if package.get("version") else None
 
 
 def downtime(swap: Facts) -> str:
-    """Return how long the service was away; a swap whose process was killed meanwhile cannot tell."""
+    """Return the downtime as text. It is unknown if the swap was killed."""
     return "an unknown time" if swap["downtime"] is None else f"{swap['downtime']:.2f} s"
 
 
 def swaps(first: Facts, second: Facts) -> dict[str, Any]:
-    """Return two changes of a node as one: the upgrade, and the way back or the next attempt that followed it."""
+    """Merge an upgrade with the rollback or retry that followed it."""
     if not first or second.get("outcome") == "unchanged":
         return dict(first or second)
     times = [first["downtime"], second["downtime"]]

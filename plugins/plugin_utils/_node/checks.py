@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a preflight check is, whatever the product: it looks, and what it could not see is an error, never a pass."""
+"""Preflight checks common to all products. A check that cannot run is an error, never a pass."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import R
 Facts = Mapping[str, Any]
 Finding = dict[str, str]
 
-REASON_ABOVE = "see why in the earlier messages of this run, mend that and run again"
+REASON_ABOVE = "fix the cause shown earlier in this run, and run again"
 
 
 def finding(id_: str, severity: str, message: str, remedy: str) -> Finding:
-    """Return a finding: severity error stops the run, blocker stops it unless accepted, warning and info are told."""
+    """Return a finding: severity error stops the run, blocker stops it unless accepted, warning and info are reported."""
     return {"id": id_, "severity": severity, "message": message, "remedy": remedy}
 
 
 @dataclass(frozen=True)
 class Target:
-    """What the node is to become."""
+    """The target of an upgrade."""
 
     version: str
 
@@ -41,7 +41,7 @@ def _always(node: Facts, target: Target) -> bool:
 
 @dataclass(frozen=True)
 class Check:
-    """One question about a node. look returns what is wrong, or None; needs names the facts without which it cannot look."""
+    """One check. look returns the problem, or None; needs names the required facts."""
 
     id: str
     severity: str
@@ -52,7 +52,7 @@ class Check:
     applies: Callable[[Facts, Target], bool] = field(default=_always, repr=False)
 
     def missing(self, node: Facts, target: Target) -> str:
-        """Return the first fact without which it cannot look, empty where all are there or it does not apply."""
+        """Return the first missing fact; empty if none is missing or the check does not apply."""
         if "version" in self.needs and fact(node, "version") is None:
             return "version"
         if not self.applies(node, target):
@@ -69,28 +69,30 @@ class Check:
 
 
 def run_all(checks: Iterable[Check], node: Facts, target: Target, causes: Mapping[str, str]) -> list[Finding]:
-    """Return what the checks find. What could not be seen is told once, and not for every check that asks for it.
+    """Return the findings. A missing fact is reported once, however many checks need it.
 
     causes: why a part of the facts is missing, by its name; empty where another finding says so.
     """
     found: list[Finding] = []
-    blind: dict[str, list[Check]] = {}
+    skipped: dict[str, list[Check]] = {}
     for one in checks:
         if need := one.missing(node, target):
-            blind.setdefault(need.partition(".")[0], []).append(one)
+            skipped.setdefault(need.partition(".")[0], []).append(one)
         elif result := one.run(node, target):
             found.append(result)
-    return found + [_unseen(part, those, causes.get(part)) for part, those in blind.items() if causes.get(part) != ""]
+    return found + [
+        _unchecked(part, those, causes.get(part)) for part, those in skipped.items() if causes.get(part) != ""
+    ]
 
 
-def _unseen(part: str, checks: Sequence[Check], cause: str | None) -> Finding:
+def _unchecked(part: str, checks: Sequence[Check], cause: str | None) -> Finding:
     ids = ", ".join(one.id for one in checks)
-    what = f"whether {checks[0].description}" if len(checks) == 1 else f"what {len(checks)} checks ask for"
+    what = f"whether {checks[0].description}" if len(checks) == 1 else f"{len(checks)} conditions"
     return finding(
         f"{part}-unchecked",
         "error",
-        f"It could not be seen {what} ({ids}): {cause or f'the fact {part} is missing'}",
-        "put that right and run again" if cause else REASON_ABOVE,
+        f"Could not check {what} ({ids}): {cause or f'the fact {part} is missing'}",
+        "fix the cause and run again" if cause else REASON_ABOVE,
     )
 
 
@@ -125,10 +127,10 @@ def speaking_against(findings: Sequence[Facts], accept: Sequence[str]) -> list[s
 
 
 def of_way_back(way_back: Facts) -> list[Finding]:
-    """Return the finding where the old release cannot be had; way_back is the result of node_package or fleet_package for it."""
+    """Return the finding if there is no rollback package; way_back is the result of node_package or fleet_package for it."""
     if "source" in way_back:
         return []
-    why = str(way_back.get("msg") or "No source for the package of the running release is known").partition(
+    why = str(way_back.get("msg") or "No source for the package of the running version is known").partition(
         ". Expected: "
     )[0]
     return [
@@ -136,25 +138,25 @@ def of_way_back(way_back: Facts) -> list[Finding]:
             "rollback-none",
             "blocker",
             why,
-            "give the package of the running release as fleet_rollback_package; without it, a release that does not start stays",
+            "give the package of the running version as fleet_rollback_package; without it, a failed upgrade cannot be rolled back",
         )
     ]
 
 
 def of_restart(service: Facts) -> list[Finding]:
-    """Return what a restart would find that the running process does not go by: an upgrade is one, and so is a way back."""
+    """Return findings if the service cannot restart, or would restart with different settings."""
     found = service["restart"]
     prevented = finding(
         "restart-prevented",
         "error",
-        f"The service {service['name']} runs, and could not be started again: {'; '.join(found['prevented'])}",
-        "put that right first (systemctl unmask for a masked unit)",
+        f"The service {service['name']} is running but could not be restarted: {'; '.join(found['prevented'])}",
+        "fix that first (systemctl unmask for a masked unit)",
     )
     differs = finding(
         "restart-differs",
         "blocker",
-        f"The service {service['name']} would not start again as it runs now: {'; '.join(found['differs'])}",
-        "restart it at a time of your choice and see that it serves what it served; then run again",
+        f"The service {service['name']} would restart with different settings: {'; '.join(found['differs'])}",
+        "restart it at a convenient time, check that it serves the same data, and run again",
     )
     return [
         one for one, why in ((prevented, found["prevented"]), (differs, found["differs"])) if why and service["active"]

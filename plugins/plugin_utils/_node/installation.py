@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What speaks against the installation of a package on a node, whatever the product."""
+"""Findings about installing a package on a node."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 
 _REMEDIES: Mapping[str, str] = {
     "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and take it out of /etc/fstab"
-    " or whatever mounts it; a folder may be a mount",
+    " or whatever mounts it; a directory may be a mount",
     "immutable": "chattr -i {path}",
     "read-only": "mount its file system for writing: mount -o remount,rw $(stat -c %m {path})",
 }
-"""What to do about a file or folder that node_install_info calls fixed."""
+"""What to do about a file or directory that node_install_info calls fixed."""
 
 _FIXED: Mapping[str, str] = {
-    "mounted": "{path} is a mount of its own, so that no new file can take its place",
+    "mounted": "{path} is a mount point and cannot be replaced",
     "immutable": "{path} is immutable (chattr +i)",
-    "read-only": "{path} lies on a file system that is mounted read-only",
+    "read-only": "{path} is on a read-only file system",
 }
 
 
@@ -31,7 +31,7 @@ _TOOLS: Mapping[str, tuple[str, str]] = {
     "dpkg": ("apt-get update && apt-get install {0}", "apt-get remove {0}"),
     "rpm": ("yum install {0} (zypper install {0} on SUSE)", "rpm -e {0}"),
 }
-"""How a person installs and removes other packages."""
+"""Commands that install and remove packages."""
 
 
 def of_repositories(offer: Facts) -> list[Finding]:
@@ -39,8 +39,8 @@ def of_repositories(offer: Facts) -> list[Finding]:
     if "why" not in offer:
         return []
     remedy = (
-        "bring the node's lists of packages up to date (apt-get update, yum makecache or zypper refresh),"
-        " or give the package as a file or an address"
+        "refresh the node's package lists (apt-get update, yum makecache or zypper refresh),"
+        " or give the package as a file or URL"
     )
     return [finding("package-repository", "error", offer["why"], remedy)]
 
@@ -68,16 +68,15 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
     package = f"{offer['name']} {offer['package_version']}"
     if "unmet" not in found:
         why = str(found.get("msg") or "no reason was given").rstrip(".")
-        message = f"It could not be checked whether {package} can be installed: {why}"
-        return [finding("package-unchecked", "error", message, "put that right and run again")]
+        message = f"Could not check whether {package} can be installed: {why}"
+        return [finding("package-unchecked", "error", message, "fix the cause and run again")]
     if offer.get("manager", found["manager"]) != found["manager"]:
-        message = (
-            f"{package} is a package for {offer['manager']}, and the node's packages are those of {found['manager']}"
-        )
+        message = f"{package} is a package for {offer['manager']}, but the node uses {found['manager']}"
         return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
     return [
         *(_of_rpm_status if found["manager"] == "rpm" else _of_status)(offer["name"], found["status"]),
         *(_of_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
+        *(_of_compression(members, offer) for members in found.get("unreadable", ())),
         *(_of_displaced(package, one) for one in found["displaced"]),
         *(_of_diverted(one) for one in found["diverted"]),
         *(
@@ -87,25 +86,43 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
     ]
 
 
+def _of_compression(members: str, offer: Facts) -> Finding:
+    variable = "fleet_package" if members == offer.get("deb_members") else "fleet_rollback_package"
+    return finding(
+        "package-compression",
+        "error",
+        f"The node's dpkg does not support the compression of {variable} ({members})",
+        "update dpkg, or repack the file as root on a newer system: dpkg-deb -R FILE tree && dpkg-deb -Zgzip -b tree FILE",
+    )
+
+
 def _of_status(name: str, status: str) -> list[Finding]:
-    wish, error, state = [*status.split(), "", "", ""][:3]
+    selection, error, state = [*status.split(), "", "", ""][:3]
     if state in ("", "not-installed", "config-files"):
         return []
     if error != "ok" or state == "half-installed":
-        remedy = f"install the release that runs once more: apt-get install --reinstall {name}, or dpkg --install with its file"
-        return [
-            finding("package-unfinished", "error", f"dpkg calls {name} {status!r}: its files are not whole", remedy)
-        ]
-    if state != "installed":
-        remedy = "dpkg --configure -a; it says what is in the way"
+        remedy = f"reinstall the running version: apt-get install --reinstall {name}, or dpkg --install with its file"
         return [
             finding(
-                "package-unfinished", "error", f"The installation of {name} did not end: dpkg calls it {state}", remedy
+                "package-unfinished",
+                "error",
+                f"{name} is incompletely installed: its dpkg status is {status!r}",
+                remedy,
             )
         ]
-    if wish == "hold":
+    if state != "installed":
+        remedy = "run dpkg --configure -a and fix what it reports"
+        return [
+            finding(
+                "package-unfinished",
+                "error",
+                f"The installation of {name} is unfinished: its dpkg status is {state}",
+                remedy,
+            )
+        ]
+    if selection == "hold":
         remedy = "nothing: the hold is for apt, and stays"
-        return [finding("package-held", "info", f"The package {name} is on hold, and is upgraded all the same", remedy)]
+        return [finding("package-held", "info", f"The package {name} is on hold, and is upgraded anyway", remedy)]
     return []
 
 
@@ -113,52 +130,52 @@ def _of_rpm_status(name: str, status: str) -> list[Finding]:
     """Return the finding about a package of which rpm has more than one version on record."""
     if "," not in status:
         return []
-    remedy = "keep the one whose files are there (rpm -V tells), and forget the others: rpm -e --justdb --noscripts NAME-VERSION"
-    message = f"rpm has several versions of {name} on record ({status}): an installation was cut off, or a script of the old one failed"
+    remedy = "keep the one whose files are installed (see rpm -V), and remove the other records: rpm -e --justdb --noscripts NAME-VERSION"
+    message = f"rpm has several versions of {name} on record ({status}): an installation was interrupted, or a script of the old one failed"
     return [finding("package-unfinished", "error", message, remedy)]
 
 
 def _of_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) -> list[Finding]:
-    """Return one finding for all that is missing, so that one command mends it, and one for each other problem."""
+    """Return one finding for all that is missing, so that one command fixes it, and one for each other problem."""
     missing = [one for one in unmet if one["relation"].startswith("depends on ")]
     found = []
     if missing:
-        told = "; ".join(f"it {one['relation']}, but {one['found']}" for one in missing)
+        problem = "; ".join(f"it {one['relation']}, but {one['found']}" for one in missing)
         names = " ".join(one["relation"].split()[2] for one in missing)
         found.append(
             finding(
                 "package-needs",
                 "error",
-                f"{package} cannot be installed: {told}",
+                f"{package} cannot be installed: {problem}",
                 tools[0].format(names),
             )
         )
     for one in unmet:
         if one not in missing:
-            told = f"it {one['relation']}, and {one['found']}" if one["relation"] else one["found"]
+            problem = f"it {one['relation']}, and {one['found']}" if one["relation"] else one["found"]
             remedy = (
                 f"{tools[1].format(re.split(r'[ :]', one['found'])[0])}, if the node can do without it"
                 if one["relation"]
-                else "see that the package is made for this system"
+                else "check that the package is made for this system"
             )
-            found.append(finding("package-conflicts", "error", f"{package} cannot be installed: {told}", remedy))
+            found.append(finding("package-conflicts", "error", f"{package} cannot be installed: {problem}", remedy))
     return found
 
 
 def _of_displaced(package: str, other: Facts) -> Finding:
     """Return the finding about a package that has files of the new one, as Debian's influxdb-client has /usr/bin/influx."""
-    told = f"{package} brings {some(other['files'])} itself, which the package {other['name']} holds here"
+    problem = f"{package} contains {some(other['files'])}, owned here by the package {other['name']}"
     if other["needed"]:
         return finding(
             "package-displaces",
             "error",
-            f"{told}, and that one cannot be removed: {other['needed']}",
+            f"{problem}, which cannot be removed: {other['needed']}",
             f"remove first what needs {other['name']}, if the node can do without it",
         )
     return finding(
         "package-displaces",
         "warning",
-        f"{told}. So {other['name']} is removed with the change; on the way back it is installed again",
+        f"{problem}. The upgrade removes {other['name']}; a rollback reinstalls it",
         "nothing, unless something else on the node needs the old one",
     )
 
@@ -167,6 +184,6 @@ def _of_diverted(one: Facts) -> Finding:
     return finding(
         "file-diverted",
         "warning",
-        f"The new {one['path']} goes to {one['to']}, as dpkg-divert wants it, and what lies at {one['path']} stays",
-        f"see that it is a wrapper around {one['to']}, or something else that fits the new release",
+        f"The new {one['path']} is diverted to {one['to']} by dpkg-divert, so the existing {one['path']} stays",
+        f"check that it is a wrapper around {one['to']}, or otherwise works with the new version",
     )

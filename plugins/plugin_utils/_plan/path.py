@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a row of the table of paths says, and whether it leads from one release to another."""
+"""The row types of the table of upgrade paths."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import R
 
 @dataclass(frozen=True)
 class Span:
-    """Releases from first to last, both included; a last of 1.8 includes every 1.8.x."""
+    """An inclusive version range. A last of 1.8 includes every 1.8.x, and a last of 1 every 1.x."""
 
     first: Release
     last: Release
@@ -23,7 +23,8 @@ class Span:
         return self.first <= release and release[: len(self.last)] <= self.last
 
     def __str__(self) -> str:
-        return dotted(self.first) if self.first == self.last else f"{dotted(self.first)} to {dotted(self.last)}"
+        last = dotted(self.last) + (".x" if len(self.last) == 1 else "")
+        return last if self.first == self.last else f"{dotted(self.first)} to {last}"
 
 
 @dataclass(frozen=True)
@@ -36,7 +37,7 @@ class Step:
 
 @dataclass(frozen=True)
 class Note:
-    """Something to know before an upgrade that leads across a release (None: before every one)."""
+    """A notice for upgrades that cross a version (None: for all)."""
 
     text: str
     crosses: Release | None = None
@@ -49,9 +50,9 @@ class Path:
     packages: the names a package for this path may have; none where the product comes with an installer of its own.
     to_product: set where the data moves into another cluster, which is there already, and the node keeps its release. Such a path is taken
       only where it is asked for by name.
-    one_way: why nothing leads back; empty if the path's rollback does.
-    whole_cluster: all nodes of a cluster change at once, because the releases do not understand each other.
-    whole_way_back: only the way back takes all of them at once.
+    one_way: why rollback is impossible; empty if it is possible.
+    whole_cluster: all nodes of a cluster change at once, because the versions are incompatible.
+    whole_way_back: only a rollback takes all of them at once.
     skip: releases in the range that are no target, each with its reason.
     """
 
@@ -62,7 +63,6 @@ class Path:
     from_range: Span
     to_ranges: tuple[Span, ...]
     best: str
-    built: bool
     steps: tuple[Step, ...]
     to_product: str = ""
     one_way: str = ""

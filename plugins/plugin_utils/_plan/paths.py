@@ -4,9 +4,9 @@
 
 """The table of supported upgrades.
 
-PATHS is the only place that knows which release can become which; GAPS says why the others cannot. Both are read from top to
-bottom, and the first row that fits is the answer. Patch releases are not listed one by one: they share their series' storage,
-so a patch release that appears after this table was written needs no new row.
+PATHS is the only place that knows which version can become which; GAPS says why the others cannot. Both are read from top to
+bottom, and the first row that fits is the answer. Patch versions are not listed one by one: they share their series' storage,
+so a new one needs no new row. A minor version newer than KNOWN takes the open-ended row and gets the blocker version-untested.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ def _series(major: int, first: int, last: int) -> tuple[Release, ...]:
     return tuple((major, minor) for minor in range(first, last + 1))
 
 
-# InfluxDB OSS 1.9 and 1.10 were never published: 1.11.7 is the first public release after 1.8.10 (InfluxDB v1 release notes).
+# InfluxDB OSS 1.9 and 1.10 were never published: 1.11.7 is the first public version after 1.8.10 (InfluxDB v1 release notes).
 KNOWN: Mapping[str, tuple[Release, ...]] = {
     "influxdb": (*_series(0, 7, 13), *_series(1, 0, 8), (1, 11), (1, 12)),
     "influxdb_enterprise": _series(1, 0, 12),
@@ -50,20 +50,20 @@ KNOWN: Mapping[str, tuple[Release, ...]] = {
     "haproxy": (*_series(1, 4, 9), *_series(2, 0, 9), *_series(3, 0, 3)),
 }
 
-_STAGE = Step("put the package and the configuration ready, and prove both")
+_STAGE = Step("stage and verify the package and the configuration")
 _BACKUP = Step("back up, check the backup, and save the baseline for the verification")
 _VERIFY = Step("verify health, version and data")
 
-_OF_A_CLUSTER = (
+_CLUSTER_STEPS = (
     _STAGE,
     Step("save the baseline for the verification on each data node"),
-    Step("change the program of a meta node, or a data node after them"),
-    Step("wait until all members know it, and a data node has what was written meanwhile"),
+    Step("install the new version: meta nodes first, then data nodes"),
+    Step("wait until the node has rejoined and the hinted handoff queues are empty"),
     Step("after the last data node, compare the data on each of them"),
 )
 
 _ENTERPRISE = Note(
-    "This path was proved with InfluxDB Cluster, which follows InfluxDB Enterprise; Enterprise itself is not public. "
+    "This path was tested with InfluxDB Cluster, which is modelled on InfluxDB Enterprise; Enterprise itself is not public. "
     "Take a backup of your own first (influxd-ctl backup)."
 )
 _NO_COMPACTION = Note(
@@ -71,11 +71,11 @@ _NO_COMPACTION = Note(
     "disables that step (/etc/default/influxdb.dbfleet) and leaves the indexes as they are.",
     (1, 11),
 )
-_NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3, 5)))
+_NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3,)))
 _BY_REPLICATION = (
-    Step("replicate every database into the new cluster, and copy who may use it"),
+    Step("replicate every database into the new cluster, and copy its security object"),
     Step("compare every document, once nobody writes to the old cluster"),
-    Step("remove the replications, if that is asked for"),
+    Step("remove the replications, if requested"),
 )
 
 _NOT_1_3 = dict.fromkeys(("1.3.0", "1.3.1"), "1.3.0 and 1.3.1 cannot restore a backup under another name")
@@ -86,11 +86,10 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb",
         packages=("influxdb",),
-        from_range=Span((0, 12), (1, 12)),
-        to_ranges=(Span((1, 0), (1, 12)),),
-        best="1.8.10",
-        built=True,
-        steps=(_STAGE, _BACKUP, Step("change the program and its configuration, and start it"), _VERIFY),
+        from_range=Span((0, 12), (1,)),
+        to_ranges=(Span((1, 0), (1,)),),
+        best="1.12.4",
+        steps=(_STAGE, _BACKUP, Step("install the new version and its configuration, and start it"), _VERIFY),
         notes=(
             # influxdata/influxdb v1.0.0 and v1.1.0 tsdb/config.go
             Note(
@@ -106,17 +105,17 @@ PATHS: tuple[Path, ...] = (
             ),
             # docs.influxdata.com, InfluxDB v1, Administer InfluxDB, Downgrade
             Note(
-                "InfluxData does not support going back from 1.3 or later to an earlier release; the way back is this "
+                "InfluxData does not support a downgrade from 1.3 or later to an earlier version; use this "
                 "path's rollback, from the backup it takes.",
                 (1, 3),
             ),
             # influxdata/influxdb v1.4.3 services/httpd/config.go
             Note("From 1.4, requests larger than max-body-size (25 MB) are refused.", (1, 4)),
             # influxdata/influxdb#9106
-            Note("tsi1 indexes written by 1.3 cannot be read by 1.4 or later and have to be built anew.", (1, 4)),
+            Note("tsi1 indexes written by 1.3 cannot be read by 1.4 or later and have to be rebuilt.", (1, 4)),
             # InfluxDB v1 release notes, "Before upgrading to InfluxDB 1.11"
             Note(
-                "InfluxData calls 1.8 to 1.11 a large jump and advises to try it on a copy of the node first.", (1, 11)
+                "InfluxData calls 1.8 to 1.11 a large jump and advises testing it on a copy of the node first.", (1, 11)
             ),
             _NO_COMPACTION,
         ),
@@ -127,21 +126,20 @@ PATHS: tuple[Path, ...] = (
         role="influxdb",
         packages=("influxdb",),
         from_range=Span((0, 10), (0, 11)),
-        # Observed up to 1.8.10: each release's "influxd restore -metadir" reads what 0.10 and 0.11 exported.
+        # Observed up to 1.8.10: each version's "influxd restore -metadir" reads what 0.10 and 0.11 exported.
         to_ranges=(Span((1, 0), (1, 8)),),
         best="1.8.10",
-        built=True,
         steps=(
             _STAGE,
             _BACKUP,
-            Step("export the metastore with the old program"),
-            Step("change the program and its configuration"),
+            Step("export the metastore with the old binary"),
+            Step("install the new version and its configuration"),
             Step("turn the metastore export into meta.db, and start"),
             _VERIFY,
         ),
         notes=(
             Note(
-                "Later releases skip shards of the old engines b1 and bz1 silently: influxdb_convert_shards has them converted."
+                "Later versions skip shards of the old engines b1 and bz1 silently: influxdb_convert_shards converts them."
             ),
         ),
     ),
@@ -154,19 +152,18 @@ PATHS: tuple[Path, ...] = (
         # POST /cluster/migrate_data was removed in 0.8.4 (influxdata/influxdb#1178).
         to_ranges=(Span((0, 8, 0), (0, 8, 3)),),
         best="0.8.3",
-        built=True,
         # The raft log of 0.8 has commands, such as that for a shard space, which 0.7 does not know.
         whole_cluster=True,
         steps=(
             _STAGE,
             Step("take the fingerprint of the data"),
-            Step("stop every node of the cluster, and copy its folders"),
-            Step("change the program, and start it where no client finds it"),
-            Step("create the shard spaces, and let the clients in"),
+            Step("stop every node of the cluster, and copy its directories"),
+            Step("install the new version, and start it on a private port"),
+            Step("create the shard spaces, and reopen the client port"),
             Step("migrate the shards, newest first"),
             _VERIFY,
         ),
-        skip={"0.8.0": "0.8.0 panics while it loads what 0.7 left in its raft folder (influxdata/influxdb#868)"},
+        skip={"0.8.0": "0.8.0 panics while it loads what 0.7 left in its raft directory (influxdata/influxdb#868)"},
         notes=(
             Note("The installation of the 0.8 package restarts a running service by itself."),
             Note("The old shards stay on the disk beside the new ones until you remove them."),
@@ -184,12 +181,11 @@ PATHS: tuple[Path, ...] = (
         # Observed: 0.8.8 opens what 0.8.3 has migrated.
         to_ranges=(Span((0, 8, 4), (0, 8)),),
         best="0.8.8",
-        built=True,
         whole_cluster=True,
         steps=(
             _STAGE,
-            Step("see that nothing of 0.7 is left to be migrated, and take the fingerprint of the data"),
-            Step("stop every node of the cluster, copy its folders, and change the program"),
+            Step("check that all 0.7 data is migrated, and take the fingerprint of the data"),
+            Step("stop every node of the cluster, copy its directories, and install the new version"),
             _VERIFY,
         ),
         skip={"0.8.9": "InfluxData made 0.8.9 for the export to 0.9 only"},
@@ -199,15 +195,14 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_cluster",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data", "influxdb-cluster"),
-        # Releases before 1.1 have neither truncate-shards nor copy-shard, and nobody tried to upgrade them.
-        from_range=Span((1, 1), (1, 2)),
-        to_ranges=(Span((1, 1), (1, 2)),),
+        # Versions before 1.1 have neither truncate-shards nor copy-shard, and nobody tried to upgrade them.
+        from_range=Span((1, 1), (1,)),
+        to_ranges=(Span((1, 1), (1,)),),
         best="1.2.0",
-        built=True,
-        steps=_OF_A_CLUSTER,
+        steps=_CLUSTER_STEPS,
         notes=(
             Note(
-                "While data nodes have different releases, some queries answer with an error or lack something; nothing is lost by that."
+                "While data nodes have different versions, some queries fail or return partial results; no data is lost."
             ),
         ),
     ),
@@ -219,21 +214,20 @@ PATHS: tuple[Path, ...] = (
         from_range=Span((1, 1), (1, 2)),
         to_ranges=(Span((1, 2, 0), (1, 2, 5)),),
         best="1.2.5",
-        built=True,
         # 1.1 does not read the metadata that 1.2 has written.
         whole_way_back=True,
-        steps=_OF_A_CLUSTER,
+        steps=_CLUSTER_STEPS,
         skip={
             "1.2.0": "InfluxData advised against 1.2.0 and 1.2.1: panics, and backups that cannot be restored",
             "1.2.1": "InfluxData advised against 1.2.0 and 1.2.1: panics, and backups that cannot be restored",
-            "1.2.2": "1.2.2 can end with an unexpected fault address (influxdata/influxdb#8022), and its remove-data -force fails",
+            "1.2.2": "1.2.2 can crash with an unexpected fault address (influxdata/influxdb#8022), and its remove-data -force fails",
             "1.2.3": "Enterprise 1.2.3 was never released",
             "1.2.4": "Enterprise 1.2.4 was never released (1.2.4 is the InfluxDB inside Enterprise 1.2.5)",
         },
         notes=(
             _ENTERPRISE,
             Note(
-                "The way back from 1.2 to 1.1 takes all nodes of the cluster at once, and loses what was made since: "
+                "A rollback from 1.2 to 1.1 stops all nodes of the cluster at once, and loses what was created since: "
                 "databases, users, and newer shards.",
                 (1, 2),
             ),
@@ -247,10 +241,9 @@ PATHS: tuple[Path, ...] = (
         from_range=Span((1, 2, 5), (1, 2, 5)),
         to_ranges=(Span((1, 3), (1, 3)),),
         best="1.3.9",
-        built=True,
-        # 1.2 does not read the writes that 1.3 keeps for other data nodes (InfluxDB Enterprise 1.3 release notes).
+        # 1.2 does not read the hinted handoff queues of 1.3 (InfluxDB Enterprise 1.3 release notes).
         whole_way_back=True,
-        steps=_OF_A_CLUSTER,
+        steps=_CLUSTER_STEPS,
         skip=_NOT_1_3,
         notes=(
             _ENTERPRISE,
@@ -264,18 +257,17 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_enterprise",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data"),
-        from_range=Span((1, 3), (1, 12)),
-        to_ranges=(Span((1, 3), (1, 12)),),
+        from_range=Span((1, 3), (1,)),
+        to_ranges=(Span((1, 3), (1,)),),
         best="1.12.4",
-        built=True,
-        steps=_OF_A_CLUSTER,
+        steps=_CLUSTER_STEPS,
         # InfluxDB Enterprise v1 release notes.
         skip={
             **_NOT_1_3,
             "1.7.3": "1.7.3 loses data of shards larger than 16 GB",
-            "1.7.5": "1.7.5 leaves out parentheses of conditions, and answers wrongly",
-            "1.8.5": "1.8.5 ignores what users may do with single measurements",
-            "1.9.7": "1.9.7 keeps writes for other nodes without end once a malformed one was among them",
+            "1.7.5": "1.7.5 leaves out parentheses of conditions, and returns wrong results",
+            "1.8.5": "1.8.5 ignores fine-grained authorization",
+            "1.9.7": "1.9.7 never drains a hinted handoff queue that holds a malformed write",
             "1.11.2": "1.11.2 and 1.11.3 rewrite every series file at each start, and stop where one is damaged",
             "1.11.3": "1.11.2 and 1.11.3 rewrite every series file at each start, and stop where one is damaged",
             "1.12.2": "1.12.2 and 1.12.3 were replaced: TLS keys that others can read, and a crash of the tsi1 index under load",
@@ -284,7 +276,7 @@ PATHS: tuple[Path, ...] = (
         notes=(
             _ENTERPRISE,
             Note(
-                "From 1.12, a node with HTTPS does not start where others than the service can read its private key (mode 0600).",
+                "From 1.12, a node with HTTPS does not start if other users can read its private key (mode 0600).",
                 (1, 12),
             ),
             _NO_COMPACTION,
@@ -295,17 +287,16 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb_to_enterprise",
         packages=(),
-        # Earlier releases do not tell who writes to them (GET /debug/requests).
-        from_range=Span((1, 3), (1, 12)),
-        to_ranges=(Span((1, 1), (1, 12)),),
+        # Earlier versions do not report their writers (GET /debug/requests).
+        from_range=Span((1, 3), (1,)),
+        to_ranges=(Span((1, 1), (1,)),),
         best="1.8.11-c1.2.0",
-        built=True,
         to_product="influxdb_enterprise",
         steps=(
-            Step("make databases, users and their rights in the cluster"),
+            Step("create databases, users and grants in the cluster"),
             Step("copy the data, and what is written until all clients write to both sides"),
-            Step("compare what the server holds with each data node"),
-            Step("stop the server, if that is asked for"),
+            Step("compare the server's data with each data node"),
+            Step("stop the server, if requested"),
         ),
     ),
     Path(
@@ -334,13 +325,12 @@ PATHS: tuple[Path, ...] = (
         from_range=Span((1, 0, 0, 5), (1, 0, 0, 5)),
         to_ranges=(Span((1, 1, 0), (1, 1, 0)),),
         best="1.1.0",
-        built=True,
-        one_way="Cloudant Local cannot go back to an earlier release once a node is upgraded",
+        one_way="Cloudant Local cannot be downgraded once a node is upgraded",
         steps=(
             _STAGE,
             _BACKUP,
             Step("put the node into maintenance"),
-            Step("uninstall the old release, install the new one in maintenance", reversible=False),
+            Step("uninstall the old version, install the new one in maintenance", reversible=False),
             Step("wait until the node has caught up, and leave maintenance", reversible=False),
             _VERIFY,
         ),
@@ -358,12 +348,11 @@ PATHS: tuple[Path, ...] = (
         from_range=Span((1, 0, 0, 5), (1, 0, 0, 5)),
         to_ranges=(Span((1, 1, 0), (1, 1, 0)),),
         best="1.1.0",
-        built=True,
-        one_way="Cloudant Local cannot go back to an earlier release once a node is upgraded",
+        one_way="Cloudant Local cannot be downgraded once a node is upgraded",
         steps=(
             _STAGE,
-            Step("prove that the other load balancer takes over"),
-            Step("uninstall the old release, install the new one", reversible=False),
+            Step("verify that the other load balancer takes over"),
+            Step("uninstall the old version, install the new one", reversible=False),
             _VERIFY,
         ),
     ),
@@ -372,16 +361,15 @@ PATHS: tuple[Path, ...] = (
         product="haproxy",
         role="cloudant_lb",
         packages=("haproxy",),
-        from_range=Span((1, 4), (3, 3)),
-        to_ranges=(Span((1, 5), (3, 3)),),
+        from_range=Span((1, 4), (3,)),
+        to_ranges=(Span((1, 5), (3,)),),
         best="3.2.0",
-        built=True,
         steps=(
             _STAGE,
             Step("copy the configuration"),
-            Step("let another load balancer take over, and prove that it does"),
-            Step("change the program, and prove that it serves as before"),
-            Step("take the virtual address back"),
+            Step("fail over to another load balancer, and verify the failover"),
+            Step("install the new version, and verify that it serves as before"),
+            Step("reclaim the virtual IP address"),
         ),
         notes=(Note("Connections through a load balancer end when it is changed; clients have to connect again."),),
     ),
@@ -390,15 +378,14 @@ PATHS: tuple[Path, ...] = (
         product="couchdb",
         role="cloudant_db",
         packages=("couchdb",),
-        from_range=Span((2, 0), (3, 5)),
-        to_ranges=(Span((2, 0), (3, 5)),),
+        from_range=Span((2, 0), (3,)),
+        to_ranges=(Span((2, 0), (3,)),),
         best="3.5.1",
-        built=True,
         steps=(
             _STAGE,
             _BACKUP,
             Step("put the node into maintenance"),
-            Step("change the program, and start it in maintenance"),
+            Step("install the new version, and start it in maintenance"),
             Step("wait until the node has caught up, and leave maintenance"),
             _VERIFY,
         ),
@@ -418,7 +405,6 @@ PATHS: tuple[Path, ...] = (
         from_range=Span((1, 0), (1, 1)),
         to_ranges=_NEW_CLUSTERS,
         best="3.5.1",
-        built=True,
         to_product="couchdb",
         steps=_BY_REPLICATION,
     ),
@@ -427,16 +413,15 @@ PATHS: tuple[Path, ...] = (
         product="couchdb",
         role="cloudant_to_new_cluster",
         packages=(),
-        from_range=Span((1, 0), (3, 5)),
+        from_range=Span((1, 0), (3,)),
         to_ranges=_NEW_CLUSTERS,
         best="3.5.1",
-        built=True,
         to_product="couchdb",
         steps=_BY_REPLICATION,
     ),
 )
 
-_EVERY_INFLUXDB = Span((0, 7), (1, 12))
+_EVERY_INFLUXDB = Span((0, 7), (1,))
 _RUN_AGAIN = "and run again"
 
 GAPS: tuple[Gap, ...] = (
@@ -451,28 +436,28 @@ GAPS: tuple[Gap, ...] = (
         "influxdb",
         Span((0, 7), (0, 7)),
         Span((0, 7), (0, 7)),
-        "The table has no path between two releases of 0.7",
-        "Choose 0.8.3, the release that migrates the data of any 0.7",
+        "There is no upgrade path between two versions of 0.7",
+        "Choose 0.8.3, the version that migrates the data of any 0.7",
     ),
     Gap(
         "influxdb",
         Span((0, 8), (0, 8)),
         Span((0, 8), (0, 8)),
-        "The table has no path from one release of 0.8 to one before 0.8.4, or to an earlier one",
+        "There is no upgrade path from one version of 0.8 to one before 0.8.4, or to an earlier one",
         "Choose 0.8.8 as the target, which opens what 0.8.3 has migrated",
     ),
     Gap(
         "influxdb",
         Span((0, 7), (0, 8)),
-        Span((0, 9), (1, 12)),
-        "0.9 changed the storage, the API and the query language: no later release reads the data of 0.7 or 0.8 in place",
+        Span((0, 9), (1,)),
+        "0.9 changed the storage, the API and the query language: no later version reads the data of 0.7 or 0.8 in place",
         "Bring 0.7 to 0.8.3 first. Then install 1.x beside it and carry the data over: 0.8.9 exists for that export only",
     ),
     Gap(
         "influxdb",
         Span((0, 9), (0, 9)),
         _EVERY_INFLUXDB,
-        "The table has no path from 0.9, whose metastore and shards (b1, bz1) no release from 0.12 on reads",
+        "There is no upgrade path from 0.9, whose metastore and shards (b1, bz1) no version from 0.12 on reads",
         "Bring a single node to 0.10.3 as InfluxData's page for 0.10 says, convert its shards with the influx_tsm of 0.10, "
         "and run again. A cluster of 0.9 cannot be joined by 0.10: export its data and import it into a new 1.x",
     ),
@@ -486,76 +471,76 @@ GAPS: tuple[Gap, ...] = (
     Gap(
         "influxdb",
         Span((0, 10), (0, 11)),
-        Span((1, 11), (1, 12)),
-        "Releases after 1.8 were never seen to take over the metastore of 0.10 or 0.11",
+        Span((1, 11), (1,)),
+        "Versions after 1.8 are not known to restore the metastore of 0.10 or 0.11",
         f"Go to 1.8.10 first, {_RUN_AGAIN} with the later target",
     ),
     Gap(
         "influxdb",
         Span((0, 12), (0, 13)),
         Span((0, 12), (0, 13)),
-        "The table has no path that ends before 1.0",
+        "There is no upgrade path that ends before 1.0",
         f"Choose a target from 1.0 to 1.12 {_RUN_AGAIN}",
     ),
     Gap(
         "influxdb_enterprise",
         Span((1, 0), (1, 0)),
-        Span((1, 0), (1, 12)),
-        "The table has no path from InfluxDB Enterprise 1.0",
+        Span((1, 0), (1,)),
+        "There is no upgrade path from InfluxDB Enterprise 1.0",
         f"Bring the cluster to 1.1.5 as InfluxData's page for 1.1 says, {_RUN_AGAIN}",
     ),
     Gap(
         "influxdb_enterprise",
         Span((1, 1), (1, 1)),
         Span((1, 1), (1, 1)),
-        "The table has no path between two releases of 1.1",
+        "There is no upgrade path between two versions of 1.1",
         "Choose 1.2.5 as the target",
     ),
     Gap(
         "influxdb_enterprise",
         Span((1, 1), (1, 2, 4)),
-        Span((1, 3), (1, 12)),
-        "InfluxData knows one way from 1.1 and 1.2: to 1.2.5, from there to 1.3.9, and from there to any later release",
+        Span((1, 3), (1,)),
+        "InfluxData supports one route from 1.1 and 1.2: to 1.2.5, from there to 1.3.9, and from there to any later version",
         f"Choose 1.2.5 as the target, {_RUN_AGAIN} with 1.3.9, and then with the later one",
     ),
     Gap(
         "influxdb_enterprise",
         Span((1, 2, 5), (1, 2, 5)),
-        Span((1, 5), (1, 12)),
-        "InfluxData knows one way from 1.2.5: to 1.3.9, and from there to any later release",
+        Span((1, 4), (1,)),
+        "InfluxData supports one route from 1.2.5: to 1.3.9, and from there to any later version",
         f"Choose 1.3.9 as the target, {_RUN_AGAIN} with the later one",
     ),
     Gap(
         "cloudant",
         Span((1, 0), (1, 0)),
         Span((1, 0), (1, 1)),
-        "The table knows Cloudant Local from 1.0.0.5 to 1.1.0 only, the way that IBM documents",
+        "Cloudant Local is supported from 1.0.0.5 to 1.1.0 only, as IBM documents",
         "Choose 1.1.0 as the target; a cluster older than 1.0.0.5 goes to 1.0.0.5 first, as IBM's manual for it says",
     ),
     Gap(
         "cloudant",
         Span((1, 1), (1, 1)),
         Span((1, 1), (1, 1)),
-        "1.1.0 is the last release of Cloudant Local that the table knows as a target",
-        "Move to Apache CouchDB with the path cloudant_to_new_cluster: choose a CouchDB release as the target",
+        "1.1.0 is the last supported version of Cloudant Local",
+        "Move to Apache CouchDB with the path cloudant_to_new_cluster: choose a CouchDB version as the target",
     ),
     Gap(
         "couchdb",
         Span((1, 0), (1, 7)),
-        Span((1, 0), (3, 5)),
-        "CouchDB 1.x stores its databases in another way than the clustered releases, so it cannot be upgraded in place",
+        Span((1, 0), (3,)),
+        "CouchDB 1.x has a different storage layout from the clustered versions, so it cannot be upgraded in place",
         "Install a new CouchDB 3 beside it, and run the playbook cloudant_to_new_cluster.yml",
     ),
 )
 
-# How to get back where there is no path for it, by product.
-WAY_BACK: Mapping[str, str] = {
-    "influxdb": "A node that this collection upgraded goes back with the path's rollback, from the backup kept on the node below "
-    "fleet_state_dir; otherwise restore a backup of your own into an installation of the older release",
-    "influxdb_enterprise": "A cluster that this collection upgraded goes back with the path's rollback; otherwise form one of the older "
-    "release anew, and restore into it a backup which that release has made",
-    "influxdb_cluster": "A cluster that this collection upgraded goes back with the path's rollback; otherwise install the older packages",
-    "cloudant": "Cloudant Local does not support it: build a new cluster of the older release and replicate the data into it",
-    "couchdb": "Build a new cluster of the older release and replicate the data into it, or restore the copies of data and etc",
-    "haproxy": "A node that this collection upgraded goes back with the path's rollback; otherwise install the older package by hand",
+# Advice for a target older than the installed version, by product.
+DOWNGRADE_ADVICE: Mapping[str, str] = {
+    "influxdb": "If this collection upgraded the node, run dbfleet.upgrade.rollback, which uses the backup in "
+    "fleet_state_dir; otherwise restore a backup of your own into an installation of the older version",
+    "influxdb_enterprise": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise build a cluster of the older "
+    "version and restore a backup taken with that version",
+    "influxdb_cluster": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise install the older packages",
+    "cloudant": "Cloudant Local does not support it: build a new cluster of the older version and replicate the data into it",
+    "couchdb": "Build a new cluster of the older version and replicate the data into it, or restore the copies of data and etc",
+    "haproxy": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise install the older package by hand",
 }

@@ -41,7 +41,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve, untested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 # What this module itself can find, and what only shows after the plan; naming one of these in fleet_accept is never a mistake.
@@ -53,6 +53,7 @@ _OWN_BLOCKERS = (
     "values-different",
     "values-extra",
     "values-unsent",
+    "version-untested",
 )
 _PACKAGE_MANAGERS = ("dpkg", "rpm", "archive")
 # How uname and rpm name what dpkg names otherwise.
@@ -288,6 +289,14 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
 
 
 def _against_path(node: Node, path: Path) -> Iterable[Finding]:
+    if newer := untested(node.product, node.version, node.target_version):
+        yield Finding(
+            node.name,
+            "version-untested",
+            "blocker",
+            f"This collection predates {node.product} {' and '.join(newer)} and has no checks for its changes",
+            "Update the collection, or read the release notes and add version-untested to fleet_accept",
+        )
     if path.one_way:
         yield Finding(
             node.name,

@@ -2,16 +2,23 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How does this node get from here to there? The answer of the table of paths."""
+"""Looks up upgrade paths and multi-hop routes in the table."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import GAPS, KNOWN, PATHS, PRODUCTS, WAY_BACK
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import (
+    DOWNGRADE_ADVICE,
+    GAPS,
+    KNOWN,
+    PATHS,
+    PRODUCTS,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse, release
 
 
 @dataclass(frozen=True)
@@ -21,7 +28,7 @@ class Nothing:
 
 @dataclass(frozen=True)
 class Refusal:
-    """There is no way: why, and what to do instead."""
+    """Why there is no path, and what to do instead."""
 
     reason: str
     remedy: str
@@ -32,24 +39,24 @@ def resolve(
 ) -> Path | Nothing | Refusal:
     """Find the path of a node, or say why there is none. `role` (a role's or a path's name) narrows the choice."""
     rows = [path for path in paths if path.product == product and role in ("", path.role, path.id)]
-    refusal = _not_served(product, role, rows)
+    refusal = _unsupported(product, role, rows)
     if refusal:
         return refusal
-    start = _release(product, from_version, "installed")
-    target = _release(product, to_version, "asked for")
+    start = _parse_supported(product, from_version, "installed")
+    target = _parse_supported(product, to_version, "requested")
     if isinstance(start, Refusal):
         return start
     if isinstance(target, Refusal):
         return target
-    if _is_there(product, start, target, rows):
+    if _is_at_target(product, start, target, rows):
         return Nothing()
     for path in rows:
         if path.leads(start, target) and (role or not path.to_product):
             return _usable(path, target)
-    return _why_not(product, start, target, rows)
+    return _explain_gap(product, start, target, rows)
 
 
-def _is_there(product: str, start: Version, target: Version, rows: Sequence[Path]) -> bool:
+def _is_at_target(product: str, start: Version, target: Version, rows: Sequence[Path]) -> bool:
     moves = all(path.to_product for path in rows) or (product == "influxdb" and bool(target.enterprise))
     return start.order == target.order and not moves
 
@@ -58,15 +65,10 @@ def _usable(path: Path, target: Version) -> Path | Refusal:
     reason = path.skip.get(dotted(target.release))
     if reason:
         return Refusal(reason, f"Choose {path.best} as the target")
-    if not path.built:
-        return Refusal(
-            f"The path {path.id} (role {path.role}) is not built yet",
-            "Take the node out of this run, and upgrade it by the vendor's documentation or with a later release of this collection",
-        )
     return path
 
 
-def _not_served(product: str, role: str, rows: Sequence[Path]) -> Refusal | None:
+def _unsupported(product: str, role: str, rows: Sequence[Path]) -> Refusal | None:
     if product not in PRODUCTS:
         return Refusal(
             f"The product {product or '(none)'} is not one that this collection upgrades",
@@ -80,64 +82,68 @@ def _not_served(product: str, role: str, rows: Sequence[Path]) -> Refusal | None
     return None
 
 
-def _release(product: str, text: str, what: str) -> Version | Refusal:
+def _parse_supported(product: str, text: str, what: str) -> Version | Refusal:
     version = parse(text)
     if version is None:
         return Refusal(
-            f"The version {what} is {text!r}, which is not the number of a release",
-            "Give all numbers of the release, for example 1.4.3"
-            if what == "asked for"
-            else "Look at what is installed on the node",
+            f"The version {what} is {text!r}, which is not a full version number",
+            "Give the full version, for example 1.4.3"
+            if what == "requested"
+            else "Check what is installed on the node",
         )
-    if version.candidate and not (what == "installed" and _is_correction(version)):
+    if version.candidate and not (what == "installed" and _is_patch(version)):
         return Refusal(
-            f"The version {what}, {version}, is a release candidate or another build before the release",
+            f"The version {what}, {version}, is a release candidate or another pre-release build",
             f"Choose the release, {dotted(version.release)}"
-            if what == "asked for"
+            if what == "requested"
             else "Its data may be in a form that no release reads: export it, and import it into a new server of the target release",
         )
     return _unknown(product, version, what) or version
 
 
-def _is_correction(version: Version) -> bool:
-    """Say whether it leads to a release that only corrects the one before, as Debian's 1.6.7~rc0 does: their storage is the same."""
+def _is_patch(version: Version) -> bool:
+    """A candidate for a patch version, such as Debian's 1.6.7~rc0, has the storage format of its series."""
     return version.release[-1] > 0
 
 
 def _unknown(product: str, version: Version, what: str) -> Refusal | None:
-    release, name = version.release, PRODUCTS[product]
-    if _is_known(product, version):
+    numbers, name = version.release, PRODUCTS[product]
+    if version.release[:2] in _known_series(product, version) or _is_newer(product, version):
         return None
-    if product.startswith("influxdb") and release[0] > 1:
+    if product.startswith("influxdb") and numbers[0] > 1:
         return Refusal(
-            f"InfluxDB {release[0]}.x ({version}, {what}) is another product, which this collection does not upgrade",
+            f"InfluxDB {numbers[0]}.x ({version}, {what}) is another product, which this collection does not upgrade",
             f"Choose a 1.x target (the last series known is {dotted(KNOWN[product][-1])}), "
-            f"or migrate as InfluxData's page for {release[0]}.x says",
+            f"or migrate as InfluxData's page for {numbers[0]}.x says",
         )
-    if product == "influxdb" and release[:2] in KNOWN["influxdb_enterprise"]:
-        reason = f"InfluxDB {dotted(release[:2])} ({version}, {what}) was released as InfluxDB Enterprise only"
+    if product == "influxdb" and numbers[:2] in KNOWN["influxdb_enterprise"]:
+        reason = f"InfluxDB {dotted(numbers[:2])} ({version}, {what}) was released as InfluxDB Enterprise only"
     else:
-        reason = f"The table does not know {name} {version}, the version {what}"
-    return Refusal(reason, f"Choose a release that it knows; the nearest series: {_nearest(product, release)}")
+        reason = f"This collection does not know {name} {version}, the version {what}"
+    return Refusal(reason, f"Choose a known version; the nearest series: {_nearest(product, numbers)}")
 
 
-def _is_known(product: str, version: Version) -> bool:
+def _known_series(product: str, version: Version) -> tuple[Release, ...]:
+    """The target of a migration is a version of another product."""
     if product == "influxdb" and version.enterprise:
-        return version.release[:2] in KNOWN["influxdb_enterprise"]
-    if product == "cloudant" and version.release[0] > 1:  # a move to Apache CouchDB
-        return version.release[:2] in KNOWN["couchdb"]
-    return version.release[:2] in KNOWN[product]
+        return KNOWN["influxdb_cluster" if is_open_cluster(str(version)) else "influxdb_enterprise"]
+    return KNOWN["couchdb" if product == "cloudant" and version.release[0] > 1 else product]
 
 
-def _nearest(product: str, release: Release) -> str:
-    below = [series for series in KNOWN[product] if series < release][-1:]
-    above = [series for series in KNOWN[product] if series > release][:1]
+def _is_newer(product: str, version: Version) -> bool:
+    major, minor = _known_series(product, version)[-1]
+    return version.release[0] == major and version.release[1] > minor
+
+
+def _nearest(product: str, numbers: Release) -> str:
+    below = [series for series in KNOWN[product] if series < numbers][-1:]
+    above = [series for series in KNOWN[product] if series > numbers][:1]
     return " and ".join(dotted(series) for series in (*below, *above))
 
 
-def _why_not(product: str, start: Version, target: Version, rows: Sequence[Path]) -> Refusal:
+def _explain_gap(product: str, start: Version, target: Version, rows: Sequence[Path]) -> Refusal:
     if target.release < start.release:
-        return Refusal(f"{target} is older than {start}, and no path leads back", WAY_BACK[product])
+        return Refusal(f"{target} is older than {start}, and downgrades are not supported", DOWNGRADE_ADVICE[product])
     for gap in GAPS:
         if gap.product == product and start.release in gap.from_range and target.release in gap.to_range:
             return Refusal(gap.reason, gap.remedy)
@@ -145,17 +151,38 @@ def _why_not(product: str, start: Version, target: Version, rows: Sequence[Path]
         if path.leads(start, target):
             return _by_name_only(path)
     return Refusal(
-        f"The table has no path from {PRODUCTS[product]} {start} to {target}",
+        f"There is no upgrade path from {PRODUCTS[product]} {start} to {target}",
         f"Choose a target that a path leads to ({'; '.join(map(str, rows))})",
     )
 
 
 def _by_name_only(path: Path) -> Refusal:
-    state = "" if path.built else ", and is not built yet"
     return Refusal(
-        f"Only the path {path.id} leads there; it moves the data into another cluster, so it is never "
-        f"chosen by itself{state}",
-        f"Run the playbook {path.role}.yml if that is what you want"
-        if path.built
-        else "Choose a target within the same product",
+        f"Only the path {path.id} reaches this target. It migrates the data to another cluster, so it is never chosen automatically",
+        f"Run the playbook {path.role}.yml if that is what you want",
     )
+
+
+def untested(product: str, *versions: str) -> list[str]:
+    """Return the versions whose minor series is newer than the table."""
+    return [text for text in versions if (version := parse(text)) and _is_newer(product, version)]
+
+
+def route(product: str, version: str, role: str = "") -> list[tuple[Path, str]]:
+    """Return the in-place hops to the newest reachable version, each as its path and target."""
+    targets = {path.best for path in PATHS if path.product == product and not path.to_product}
+    for target in sorted(targets, key=release, reverse=True):
+        path = resolve(product, version, target, role)
+        if isinstance(path, Path) and not path.to_product:
+            return [(path, target), *route(product, target, role)]
+    return []
+
+
+def dead_end(product: str, version: str) -> str:
+    """Return why no in-place upgrade reaches the newest series from the end of a route; empty if it is in that series."""
+    start = parse(version)
+    best = max((path.best for path in PATHS if path.product == product and not path.to_product), key=release)
+    if start and start.release[:2] >= release(best)[:2]:
+        return ""
+    found = resolve(product, version, best)
+    return f"{found.reason}. {found.remedy}" if isinstance(found, Refusal) else ""

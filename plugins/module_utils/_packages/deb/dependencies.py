@@ -16,6 +16,7 @@ import shutil
 import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.compression import is_readable
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -34,12 +35,13 @@ DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """Return status, unmet, displaced and diverted of node_install_info."""
+    """Return status, unmet, unreadable, displaced and diverted of node_install_info."""
     searched = run(["dpkg-query", "-S"] + package["files"]).out.splitlines() if package["files"] else []
     displaced = owners(package, searched, run)
     return {
         "status": run(["dpkg-query", "-W", "-f", "${Status}", package["name"]]).out,
         "unmet": unmet(package, [one["name"] for one in displaced], run),
+        "unreadable": [members for members in package.get("deb_members", []) if not is_readable(members, run)],
         "displaced": displaced,
         "diverted": diverted(package["files"], searched),
     }

@@ -39,6 +39,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "it depends on curl, but curl is not installed",
             "apt-get update && apt-get install curl tzdata",
         ),
+        ({"unreadable": ["data.tar.zst"]}, "package-compression", "error", "(data.tar.zst)", "-Zgzip"),
         ({"unmet": [BREAKS]}, "package-conflicts", "error", "it breaks chronograf", "apt-get remove chronograf, if"),
         (
             {"unmet": [{"relation": "", "found": "odd"}]},

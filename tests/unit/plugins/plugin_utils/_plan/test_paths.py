@@ -7,13 +7,19 @@
 from __future__ import annotations
 
 import itertools
-from dataclasses import replace
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path, Span
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN, PATHS, PRODUCTS, ROLES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import (
+    Nothing,
+    Refusal,
+    dead_end,
+    resolve,
+    route,
+    untested,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
 # What a release in the world may be. The table lists series only, so each series is here with its first and a later release.
@@ -52,7 +58,6 @@ NO_RELEASES = (
     "1.8.10-c1.8.10",
     "1.99.0-c1.99.0",
 )
-BUILT = tuple(replace(path, built=True) for path in PATHS)
 PAIRS = [
     (product, start, target)
     for product, releases in RELEASES.items()
@@ -64,13 +69,8 @@ KNOWN_PAIRS = [
 NAMES = ["", *ROLES, *(path.id for path in PATHS), "no_such_role"]
 
 
-def answer(product: str, start: str, target: str, role: str = "") -> Path | Nothing | Refusal:
-    """Resolve as if every role were built."""
-    return resolve(product, start, target, role, BUILT)
-
-
-def refusal(product: str, start: str, target: str, role: str = "", paths: tuple[Path, ...] = PATHS) -> Refusal:
-    found = resolve(product, start, target, role, paths)
+def refusal(product: str, start: str, target: str, role: str = "") -> Refusal:
+    found = resolve(product, start, target, role)
     assert isinstance(found, Refusal), found
     return found
 
@@ -92,15 +92,13 @@ def check_refusal(found: Refusal) -> None:
         assert "\n" not in text
 
 
-@pytest.mark.parametrize("paths", [PATHS, BUILT], ids=["as it is", "as if all roles were built"])
 @pytest.mark.parametrize("role", NAMES)
-def test_every_pair_has_one_answer(role: str, paths: tuple[Path, ...]) -> None:
+def test_every_pair_has_one_answer(role: str) -> None:
     for product, start, target in PAIRS:
-        found = resolve(product, start, target, role, paths)
+        found = resolve(product, start, target, role)
         if isinstance(found, Refusal):
             check_refusal(found)
         elif isinstance(found, Path):
-            assert found.built
             assert found.product == product
             assert role in ("", found.role, found.id)
         else:
@@ -115,7 +113,7 @@ def test_a_release_that_runs_already_needs_nothing() -> None:
 
 def test_paths_lead_forward() -> None:
     for product, start, target in KNOWN_PAIRS:
-        found = answer(product, start, target)
+        found = resolve(product, start, target)
         if isinstance(found, Path):
             assert older(start, target), (found.id, start, target)
 
@@ -123,7 +121,7 @@ def test_paths_lead_forward() -> None:
 def test_a_node_on_the_way_takes_the_same_path() -> None:
     for product, releases in RELEASES.items():
         for first, between, last in itertools.combinations(releases, 3):
-            found = answer(product, first, last)
+            found = resolve(product, first, last)
             version = parse(between)
             assert version is not None
             if (
@@ -132,23 +130,23 @@ def test_a_node_on_the_way_takes_the_same_path() -> None:
                 and older(between, last)
                 and version.release in found.from_range
             ):
-                assert answer(product, between, last) == found, (product, first, between, last)
+                assert resolve(product, between, last) == found, (product, first, between, last)
 
 
 @pytest.mark.parametrize("start", ["1.6.7~rc0", "1.6.7~rc0-1+b13", "1.7.11rc0", "1.1.1+dfsg1-4"])
 def test_a_candidate_for_a_correction_is_upgraded_as_its_series_is(start: str) -> None:
-    assert answer("influxdb", start, "1.8.10") == answer("influxdb", "1.6.6", "1.8.10")
-    assert answer("influxdb", "1.7.11rc0", "1.7.11") == answer("influxdb", "1.7.10", "1.7.11")
+    assert resolve("influxdb", start, "1.8.10") == resolve("influxdb", "1.6.6", "1.8.10")
+    assert resolve("influxdb", "1.7.11rc0", "1.7.11") == resolve("influxdb", "1.7.10", "1.7.11")
 
 
 def test_releases_of_a_series_share_their_path() -> None:
-    assert answer("influxdb", "1.3.0", "1.4.0") == answer("influxdb", "1.3.9", "1.4.99")
+    assert resolve("influxdb", "1.3.0", "1.4.0") == resolve("influxdb", "1.3.9", "1.4.99")
 
 
-@pytest.mark.parametrize("path", BUILT, ids=[path.id for path in BUILT])
+@pytest.mark.parametrize("path", PATHS, ids=[path.id for path in PATHS])
 def test_every_row_is_reached_and_its_best_target_is_one(path: Path) -> None:
     releases = RELEASES[path.product]
-    assert any(answer(path.product, start, path.best, path.id) == path for start in releases)
+    assert any(resolve(path.product, start, path.best, path.id) == path for start in releases)
 
 
 @pytest.mark.parametrize("path", PATHS, ids=[path.id for path in PATHS])
@@ -167,7 +165,7 @@ def test_ids_are_unique() -> None:
     assert len({path.id for path in PATHS}) == len(PATHS)
 
 
-def test_what_is_built_is_given() -> None:
+def test_a_path_names_its_role() -> None:
     found = resolve("influxdb", "1.3.9", "1.4.3")
     assert isinstance(found, Path)
     assert found.role == "influxdb"
@@ -198,7 +196,7 @@ def test_what_is_built_is_given() -> None:
     ],
 )
 def test_paths(product: str, start: str, target: str, expected: str) -> None:
-    found = answer(product, start, target)
+    found = resolve(product, start, target)
     assert isinstance(found, Path), found
     assert found.id == expected
 
@@ -220,7 +218,7 @@ def test_paths(product: str, start: str, target: str, expected: str) -> None:
     ],
 )
 def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str, role: str, expected: str) -> None:
-    found = answer(product, start, target, role)
+    found = resolve(product, start, target, role)
     assert isinstance(found, Path), found
     assert found.id == expected
 
@@ -229,25 +227,23 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
     ("product", "start", "target", "reason", "remedy"),
     [
         ("influxdb", "1.4.3", "1.3.9", "1.3.9 is older than 1.4.3", "rollback"),
-        ("influxdb_enterprise", "1.3.8-c1.3.8", "1.2.5", "older", "form one of the older release anew"),
+        ("influxdb_enterprise", "1.3.8-c1.3.8", "1.2.5", "older", "build a cluster"),
         ("cloudant", "1.1.0", "1.0.0.5", "older", "new cluster"),
         ("couchdb", "3.4.3", "3.3.3", "older", "replicate"),
         ("influxdb", "0.8.3", "0.9.6", "storage, the API and the query language", "0.8.9 exists for that export only"),
         ("influxdb", "0.8.9", "1.4.3", "storage, the API and the query language", "0.8.9"),
-        ("influxdb", "0.7.3", "1.4.3", "no later release reads", "Bring 0.7 to 0.8.3 first"),
+        ("influxdb", "0.7.3", "1.4.3", "no later version reads", "Bring 0.7 to 0.8.3 first"),
         ("influxdb", "0.7.3", "0.8.8", "0.8.4 and later can no longer read", "Choose 0.8.3"),
         ("influxdb", "0.7.3", "0.8.0", "influxdata/influxdb#868", "Choose 0.8.3"),
-        ("influxdb", "0.7.0", "0.7.3", "two releases of 0.7", "0.8.3"),
+        ("influxdb", "0.7.0", "0.7.3", "two versions of 0.7", "0.8.3"),
         ("influxdb", "0.8.1", "0.8.3", "to one before 0.8.4", "0.8.8"),
         ("influxdb", "0.8.3", "0.8.9", "for the export to 0.9 only", "0.8.8"),
-        ("influxdb", "0.9.6", "1.4.3", "no path from 0.9", "0.10.3"),
+        ("influxdb", "0.9.6", "1.4.3", "no upgrade path from 0.9", "0.10.3"),
         ("influxdb", "0.10.3", "0.13.0", "straight to 1.x", "from 1.0 to 1.8"),
         ("influxdb", "0.11.1", "1.12.4", "after 1.8", "1.8.10 first"),
         ("influxdb", "0.12.2", "0.13.0", "before 1.0", "from 1.0"),
         ("influxdb", "1.8.10", "2.7.1", "another product", "1.12"),
         ("influxdb", "1.8.10", "3.0.0", "another product", "1.x"),
-        ("influxdb", "1.8.10", "1.99.0", "does not know InfluxDB OSS 1.99.0, the version asked for", "1.12"),
-        ("influxdb", "1.99.0", "1.99.1", "does not know InfluxDB OSS 1.99.0, the version installed", "1.12"),
         ("influxdb", "0.12.2", "0.14.0", "does not know", "0.13 and 1.0"),
         ("influxdb", "1.8.10", "1.9.3", "as InfluxDB Enterprise only", "1.8 and 1.11"),
         ("influxdb", "1.10.0", "1.11.8", "as InfluxDB Enterprise only", "1.8 and 1.11"),
@@ -262,8 +258,8 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
             "installed, 1.9.0n201912030800, is a release candidate",
             "export",
         ),
-        ("influxdb", "1.3.9", "1.4", "'1.4', which is not the number of a release", "1.4.3"),
-        ("influxdb", "", "1.4.3", "installed is ''", "Look at what is installed"),
+        ("influxdb", "1.3.9", "1.4", "'1.4', which is not a full version", "1.4.3"),
+        ("influxdb", "", "1.4.3", "installed is ''", "Check what is installed"),
         (
             "influxdb",
             "1.8.10",
@@ -271,16 +267,22 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
             "influxdb_to_enterprise",
             "Run the playbook influxdb_to_enterprise.yml",
         ),
-        ("influxdb", "1.2.4", "1.8.10-c1.8.10", "no path from InfluxDB OSS 1.2.4", "a target that a path leads to"),
+        (
+            "influxdb",
+            "1.2.4",
+            "1.8.10-c1.8.10",
+            "no upgrade path from InfluxDB OSS 1.2.4",
+            "a target that a path leads to",
+        ),
         ("influxdb_enterprise", "1.1.1-c1.1.1", "1.2.0", "advised against 1.2.0", "1.2.5"),
         ("influxdb_enterprise", "1.1.1-c1.1.1", "1.2.0-c1.2.1", "advised against", "1.2.5"),
         ("influxdb_enterprise", "1.1.1-c1.1.1", "1.2.2", "#8022", "1.2.5"),
         ("influxdb_enterprise", "1.1.1-c1.1.1", "1.2.4", "inside Enterprise 1.2.5", "1.2.5"),
-        ("influxdb_enterprise", "1.0.2-c1.0.4", "1.2.5", "no path from InfluxDB Enterprise 1.0", "1.1.5"),
-        ("influxdb_enterprise", "1.1.1-c1.1.1", "1.1.5-c1.1.5", "two releases of 1.1", "1.2.5"),
-        ("influxdb_enterprise", "1.1.1-c1.1.1", "1.3.9", "one way from 1.1", "Choose 1.2.5"),
+        ("influxdb_enterprise", "1.0.2-c1.0.4", "1.2.5", "no upgrade path from InfluxDB Enterprise 1.0", "1.1.5"),
+        ("influxdb_enterprise", "1.1.1-c1.1.1", "1.1.5-c1.1.5", "two versions of 1.1", "1.2.5"),
+        ("influxdb_enterprise", "1.1.1-c1.1.1", "1.3.9", "one route from 1.1", "Choose 1.2.5"),
         ("influxdb_enterprise", "1.2.1-c1.2.2", "1.8.10-c1.8.10", "from there to 1.3.9", "Choose 1.2.5"),
-        ("influxdb_enterprise", "1.2.4-c1.2.5", "1.8.10-c1.8.10", "one way from 1.2.5", "Choose 1.3.9"),
+        ("influxdb_enterprise", "1.2.4-c1.2.5", "1.8.10-c1.8.10", "one route from 1.2.5", "Choose 1.3.9"),
         ("influxdb_enterprise", "1.2.4-c1.2.5", "2.0.0", "another product", "1.x"),
         ("cloudant", "1.0.0.3", "1.1.0", "1.0.0.5 to 1.1.0 only", "1.0.0.5 first"),
         ("cloudant", "1.1.0", "3.5.1", "cloudant_to_new_cluster", "Run the playbook cloudant_to_new_cluster.yml"),
@@ -296,30 +298,11 @@ def test_refusals(product: str, start: str, target: str, reason: str, remedy: st
     assert remedy in found.remedy
 
 
-@pytest.mark.parametrize(
-    ("product", "start", "target", "role", "path"),
-    [
-        ("influxdb", "0.11.1", "1.4.3", "", "influxdb_metastore"),
-        ("influxdb", "0.7.3", "0.8.3", "", "influxdb_legacy"),
-        ("influxdb_enterprise", "1.1.1", "1.2.5", "", "influxdb_enterprise_1_2"),
-        ("influxdb_enterprise", "1.2.5", "1.3.9", "", "influxdb_enterprise_1_3"),
-        ("influxdb", "1.8.10", "1.8.10-c1.8.10", "influxdb_to_enterprise", "influxdb_to_enterprise"),
-        ("cloudant", "1.0.0.5", "1.1.0", "", "cloudant_db"),
-        ("cloudant", "1.0.0.5", "1.1.0", "cloudant_lb", "cloudant_lb"),
-    ],
-)
-def test_a_path_without_a_role_is_refused_by_name(product: str, start: str, target: str, role: str, path: str) -> None:
-    unbuilt = tuple(replace(row, built=False) for row in PATHS)
-    found = refusal(product, start, target, role, unbuilt)
-    assert f"The path {path} (role " in found.reason
-    assert "not built yet" in found.reason
-
-
 def test_a_migration_is_never_chosen_by_itself() -> None:
-    found = answer("cloudant", "1.1.0", "3.5.1")
+    found = resolve("cloudant", "1.1.0", "3.5.1")
     assert isinstance(found, Refusal)
     assert found.remedy == "Run the playbook cloudant_to_new_cluster.yml if that is what you want"
-    chosen = [answer(*pair) for pair in PAIRS]
+    chosen = [resolve(*pair) for pair in PAIRS]
     assert not [path for path in chosen if isinstance(path, Path) and path.to_product]
 
 
@@ -331,7 +314,7 @@ def test_a_pinned_path_refuses_other_products() -> None:
 
 
 def test_a_pinned_path_takes_nothing_else() -> None:
-    assert "no path" in refusal("influxdb", "1.3.9", "1.4.3", "influxdb_legacy").reason
+    assert "no upgrade path" in refusal("influxdb", "1.3.9", "1.4.3", "influxdb_legacy").reason
 
 
 def test_what_cannot_be_undone_says_why() -> None:
@@ -344,13 +327,13 @@ def test_what_cannot_be_undone_says_why() -> None:
     [
         ("1.3.9", "1.4.3", ["max-body-size", "tsi1"]),
         ("1.4.2", "1.4.3", []),
-        ("1.2.4", "1.3.0", ["8083", "going back"]),
+        ("1.2.4", "1.3.0", ["8083", "downgrade"]),
         ("0.13.0", "1.0.0", []),
         ("1.8.10", "1.12.4", ["large jump", "compact the series files"]),
     ],
 )
 def test_notes_are_about_the_releases_on_the_way(start: str, target: str, words: list[str]) -> None:
-    path = answer("influxdb", start, target)
+    path = resolve("influxdb", start, target)
     assert isinstance(path, Path)
     notes = path.notes_for(start, target)
     assert len(notes) == len(words)
@@ -377,3 +360,46 @@ def test_span(span: Span, release: tuple[int, ...], expected: bool) -> None:
 def test_known_series_are_in_order() -> None:
     assert set(KNOWN) == set(PRODUCTS)
     assert all(list(series) == sorted(set(series)) for series in KNOWN.values())
+
+
+@pytest.mark.parametrize(
+    ("product", "start", "target", "path", "count"),
+    [
+        ("influxdb", "1.8.10", "1.12.9", "influxdb", 0),
+        ("influxdb", "1.8.10", "1.13.0", "influxdb", 1),
+        ("influxdb", "1.13.0", "1.14.1", "influxdb", 2),
+        ("influxdb", "1.13.0", "1.13.0-c1.13.0", "influxdb_to_enterprise", 2),
+        ("influxdb_enterprise", "1.12.4-c1.12.4", "1.13.0", "influxdb_enterprise", 1),
+        ("influxdb_cluster", "1.8.11-c1.2.0", "1.8.11-c1.3.0", "influxdb_cluster", 1),
+        ("couchdb", "3.6.0", "3.6.1", "couchdb", 2),
+        ("cloudant", "1.1.0", "3.6.0", "cloudant_to_new_cluster", 1),
+        ("haproxy", "3.2.0", "3.4.0", "haproxy", 1),
+    ],
+)
+def test_a_newer_minor_version_has_a_path(product, start, target, path, count):
+    assert resolve(product, start, target, path).id == path
+    assert len(untested(product, start, target)) == count
+
+
+def test_a_newer_minor_version_skips_no_hop():
+    assert "1.8.10 first" in refusal("influxdb", "0.11.1", "1.13.0").remedy
+    assert "older" in refusal("influxdb", "1.14.0", "1.13.0").reason
+
+
+@pytest.mark.parametrize(
+    ("product", "versions", "blocked"),
+    [
+        ("influxdb", "0.7.3 0.8.3 0.8.8", True),
+        ("influxdb", "0.9.6", True),
+        ("influxdb", "0.11.1 1.8.10 1.12.4", False),
+        ("influxdb", "1.3.9 1.12.4", False),
+        ("influxdb", "1.13.0", False),
+        ("influxdb_enterprise", "1.1.5-c1.1.5 1.2.5 1.3.9 1.12.4", False),
+        ("couchdb", "1.7.2", True),
+        ("cloudant", "1.0.0.5 1.1.0", False),
+    ],
+)
+def test_routes(product, versions, blocked):
+    start, *hops = versions.split()
+    assert [target for _path, target in route(product, start)] == hops
+    assert bool(dead_end(product, versions.split()[-1])) is blocked

@@ -9,7 +9,6 @@ from __future__ import annotations
 import itertools
 import json
 import math
-from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -20,7 +19,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import cut_waves, make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
 
-BUILT = tuple(replace(path, built=True) for path in PATHS)
 PACKAGE = {"name": "influxdb", "version": "1.4.3", "arch": "amd64", "sha256": "ab" * 32, "size": 1000}
 
 
@@ -55,7 +53,7 @@ def wanted(one: Any, wishes: dict[str, Any]) -> Any:
 
 def plan(*nodes: Any, **wishes: Any) -> Plan:
     options = {key: value for key, value in wishes.items() if key not in OF_NODES}
-    return make_plan([wanted(one, wishes) for one in nodes], options, BUILT)
+    return make_plan([wanted(one, wishes) for one in nodes], options, PATHS)
 
 
 def entry(made: Plan, name: str) -> PlannedNode:
@@ -67,6 +65,13 @@ def ids(made: Plan) -> list[tuple[str, str, str]]:
 
 
 THREE_CLUSTERS = [node("a1", "a"), node("a2", "a"), node("a3", "a"), node("b1", "b"), node("b2", "b"), node("c1", "c")]
+
+
+def test_a_newer_minor_version_must_be_accepted():
+    blocked = plan(node("a"), target_version="1.13.0")
+    assert (blocked.verdict, ids(blocked)) == ("refused", [("a", "version-untested", "blocker")])
+    assert plan(node("a"), target_version="1.13.0", accept=["version-untested"]).verdict == "go"
+    assert plan(node("a", version="1.13.0"), target_version="1.13.0").verdict == "nothing"
 
 
 # Order.
@@ -619,7 +624,7 @@ def test_the_shape_of_a_plan() -> None:
     first, second = data["nodes"]
     assert (first["from"], first["to"], first["wave"], first["after"]) == ("1.3.9", "1.4.3", 1, [])
     assert first["steps"][0] == {
-        "name": "put the package and the configuration ready, and prove both",
+        "name": "stage and verify the package and the configuration",
         "reversible": True,
     }
     assert (second["state"], second["wave"]) == ("nothing", None)

@@ -6,14 +6,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
-
-BUILT = tuple(replace(path, built=True) for path in PATHS)
 
 
 def node(name: str, cluster: str = "", **facts: Any) -> dict[str, Any]:
@@ -32,7 +29,7 @@ def node(name: str, cluster: str = "", **facts: Any) -> dict[str, Any]:
 def shown(*nodes: dict[str, Any], **wishes: Any) -> str:
     of_nodes = {"target_version": "1.4.3", "package": None, "accept": []}
     wanted = {key: wishes.pop(key, value) for key, value in of_nodes.items()}
-    return table(make_plan([{**wanted, **one} for one in nodes], wishes, BUILT))
+    return table(make_plan([{**wanted, **one} for one in nodes], wishes, PATHS))
 
 
 def test_the_whole_table() -> None:
@@ -96,7 +93,7 @@ def test_steps_that_cannot_be_undone_are_marked() -> None:
     text = shown(node("db1", product="cloudant", version="1.0.0.5"), target_version="1.1.0")
     assert "upgrade*" in text
     assert "* has a step that cannot be undone" in text
-    assert "There is no way back: Cloudant Local cannot go back" in text
+    assert "There is no way back: Cloudant Local cannot be" in text
 
 
 def test_a_pause_and_the_notes_are_shown() -> None:
