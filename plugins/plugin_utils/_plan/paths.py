@@ -304,10 +304,9 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb_to_enterprise",
         packages=("influxdb-data",),
-        from_range=Span((1, 3), (1, 12)),
-        to_ranges=(Span((1, 1), (1, 12)),),
+        from_range=Span((1, 3), (1,)),
+        to_ranges=(Span((1, 1), (1,)),),
         best="1.8.11-c1.2.0",
-        built=True,
         to_product="influxdb_enterprise",
         steps=(
             Step("stop the server and move its directories aside"),

@@ -48,7 +48,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "installed: odd",
             "made for this system",
         ),
-        ({"displaced": [CLIENT]}, "package-displaces", "warning", "brings /usr/bin/influx itself", "nothing"),
+        ({"displaced": [CLIENT]}, "package-displaces", "warning", "contains /usr/bin/influx", "nothing"),
         (
             {"displaced": [{**CLIENT, "needed": "x needs it"}]},
             "package-displaces",
@@ -70,7 +70,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "/e/c is immutable",
             "chattr -i /e/c",
         ),
-        ({"fixed": [{"path": "/usr", "why": "read-only"}]}, "file-fixed", "error", "/usr lies on", "remount,rw"),
+        ({"fixed": [{"path": "/usr", "why": "read-only"}]}, "file-fixed", "error", "/usr is on", "remount,rw"),
         (
             {"status": "install ok half-configured"},
             "package-unfinished",
@@ -85,19 +85,25 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "triggers-pending",
             "dpkg --configure -a",
         ),
-        ({"status": "install reinstreq installed"}, "package-unfinished", "error", "not whole", "--reinstall influxdb"),
+        (
+            {"status": "install reinstreq installed"},
+            "package-unfinished",
+            "error",
+            "incompletely",
+            "--reinstall influxdb",
+        ),
         (
             {"status": "install reinstreq half-installed"},
             "package-unfinished",
             "error",
-            "not whole",
+            "incompletely",
             "--reinstall influxdb",
         ),
         (
             {"diverted": [{"path": "/usr/bin/influxd", "to": "/usr/bin/influxd.real"}]},
             "file-diverted",
             "warning",
-            "what lies at /usr/bin/influxd stays",
+            "the existing /usr/bin/influxd stays",
             "a wrapper around /usr/bin/influxd.real",
         ),
         ({"status": "hold ok installed"}, "package-held", "info", "on hold", "nothing"),
@@ -132,7 +138,7 @@ def test_nothing_is_told_where_nothing_is_in_the_way() -> None:
 def test_a_package_of_another_kind_is_told_before_all_else() -> None:
     [told] = of_installation({**FINE, "manager": "rpm", "unmet": [CURL]}, {**OFFER, "manager": "dpkg"})
     assert (told["id"], told["severity"]) == ("package-manager", "error")
-    assert "is a package for dpkg, and the node's packages are those of rpm" in told["message"]
+    assert "is a package for dpkg, but the node uses rpm" in told["message"]
 
 
 def test_what_could_not_be_asked_is_an_error_with_its_reason() -> None:
