@@ -24,6 +24,7 @@ import struct
 from zlib import crc32
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
@@ -104,6 +105,8 @@ class Reader(object):
         # type: (Index) -> Dict[str, Any]
         """Return the members of a digest that do not come from rows()."""
         if index.endpoint != "_view":
+            if not self._has_service(index.endpoint[1:]):
+                return {"error": "no {0} service".format(index.endpoint[1:])}
             results = (self._client.request("GET", path + SEARCH_QUERY) for path in self._paths(index))
             return {"rows": sum(result.get("total_rows", result.get("total_hits", 0)) for result in results)}
         if not index.reduce or index.reduce == "_count":
@@ -112,6 +115,12 @@ class Reader(object):
         query = "?group=true" + ("&limit=10" if _encode(index.reduce).startswith('"_') else "")
         groups = (row for path in self._paths(index) for row in self._client.rows(path + query))
         return {"reduce": sum(hashed([_normalized(row["key"]), _normalized(row["value"], True)]) for row in groups) % HASH_RANGE}
+
+    def _has_service(self, feature):
+        # type: (str) -> bool
+        """A search query hangs if the service is not running. Cloudant always has it, and does not list it."""
+        welcome = self._client.welcome()
+        return feature in welcome.get("features", ()) or release(welcome)["product"] == "cloudant"
 
     def _pages(self, path):
         # type: (str) -> Iterator[Dict[str, Any]]
@@ -139,7 +148,8 @@ def _normalized(value, reduced=False):
     # type: (Any, bool) -> Any
     """Make 1.0 equal 1. In reduce results, also drop what depends on the shape of the B-tree: list order and rounding errors."""
     if isinstance(value, float):
-        value = float("%.9g" % round(value, 9)) if reduced and abs(value - round(value)) > 1e-6 else round(value, 0) if reduced else value
+        if reduced:
+            value = round(value, 0) if abs(value - round(value)) < 1e-6 else float("%.9g" % value)
         return int(value) if value.is_integer() else value
     if isinstance(value, list):
         items = [_normalized(item, reduced) for item in value]
