@@ -23,6 +23,7 @@ action_groups:
     - fleet_report
     - haproxy_info
     - haproxy_server
+    - http_info
     - http_watch
     - influxdb_backup
     - influxdb_cluster_backup

@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_sync
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import driven
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute, is_possible
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute, is_possible, routed
 
 MODULE = "dbfleet.upgrade.cloudant_sync"
 
@@ -44,7 +44,8 @@ class ActionModule(ActionBase):
             driven=driven,
             limit=0 if self._task.check_mode else arguments["limit"],
         )
-        answer = follower.follow()
+        with routed(self, task_vars or {}, is_possible(self, task_vars or {})):
+            answer = follower.follow()
         result.update(answer if self._task.check_mode else judged(answer, arguments["limit"]))
         return result
 

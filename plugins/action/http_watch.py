@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of a watch: it tells the module which process is ansible-playbook, with which the watch has to end."""
+"""Passes the SSH routes and the process id of ansible-playbook to the module, whose watch ends with that process."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import routed
+
 MODULE = "dbfleet.upgrade.http_watch"
 
 
@@ -19,7 +21,8 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         arguments = {"driver": driver(), **self._task.args}
-        result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
+        with routed(self, task_vars or {}, in_process=False):
+            result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
         return result
 
 

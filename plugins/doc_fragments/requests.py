@@ -20,5 +20,6 @@ options:
       - Without it, those that the Python library C(requests) trusts.
     type: path
 notes:
+  - On the controller, the module connects through the node's SSH connection if it cannot connect directly.
   - Proxies, certificate bundles and C(.netrc) named by the environment are not used.
 """

@@ -2,16 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Modules that ask servers, run in the process of their task where Ansible would start another one on the controller for them.
+"""Base classes for the actions of API modules. On the controller they add SSH routes, and run the module in the task's process.
 
-An upgrade asks several times for every node, and the start of a module takes longer than its question.
+An upgrade queries each node several times, and starting a module takes longer than its requests.
 """
 
 from __future__ import annotations
 
+import contextlib
 import platform
 import sys
 import time
+from collections.abc import Iterator
 from types import ModuleType, SimpleNamespace
 from typing import Any, ClassVar
 
@@ -22,29 +24,36 @@ from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import driven
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ssh_routes import Routes
 
 Answer = dict[str, Any]
 
 QUIET = 4.0
-"""Seconds for which nothing is said after a line of progress."""
+"""Minimum seconds between progress lines."""
 
 
 class AskingAction(NormalAction):
-    """Runs one module, as Ansible does it wherever the module is to run elsewhere, as another user or otherwise than at once."""
+    """Runs an API module in the process of its task if possible, otherwise as Ansible normally does."""
 
     module: ModuleType
     """A module with SPEC, the arguments of AnsibleModule, and answer(params, check_mode)."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        if not is_possible(self, task_vars or {}):
-            answer: Answer = super().run(tmp, task_vars)
-            return answer
-        return execute(self.module, self._task.args, self._task.check_mode)
+        in_process = is_possible(self, task_vars or {})
+        with routed(self, task_vars or {}, in_process):
+            if in_process:
+                return execute(self._module_for(task_vars or {}), self._task.args, self._task.check_mode)
+            result: Answer = super().run(tmp, task_vars)
+            return result
+
+    def _module_for(self, task_vars: dict[str, Any]) -> Any:
+        return self.module
 
 
-class TellingAction(NormalAction):
-    """The same for a module that takes long. It shows how far it is, and ends when ansible-playbook was ended.
+class TellingAction(AskingAction):
+    """Runs a slow API module, displays its progress, and stops if ansible-playbook is killed.
 
     Its answer(params, check_mode, tell) gives tell the progress every few seconds.
     """
@@ -57,11 +66,8 @@ class TellingAction(NormalAction):
         """Return the progress, that of one database where there are several, as people see it."""
         raise NotImplementedError
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        if not is_possible(self, task_vars or {}):
-            answer: Answer = super().run(tmp, task_vars)
-            return answer
-        name = (task_vars or {}).get("inventory_hostname", "")
+    def _module_for(self, task_vars: dict[str, Any]) -> Any:
+        name = task_vars.get("inventory_hostname", "")
         said = [time.monotonic() - QUIET]
 
         def tell(progress: Answer) -> None:
@@ -71,10 +77,9 @@ class TellingAction(NormalAction):
                 said[0] = time.monotonic()
                 Display().display(f"{name}  {self.what}: {self._all_words(progress)}")
 
-        telling: Any = SimpleNamespace(
+        return SimpleNamespace(
             SPEC=self.module.SPEC, answer=lambda params, check_mode: self.module.answer(params, check_mode, tell)
         )
-        return execute(telling, self._task.args, self._task.check_mode)
 
     def _all_words(self, progress: Answer) -> str:
         """Return the progress of several databases, with that of one among them."""
@@ -86,8 +91,28 @@ class TellingAction(NormalAction):
         return done + now
 
 
+@contextlib.contextmanager
+def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> Iterator[None]:
+    """Let a module that runs on the controller reach APIs through SSH."""
+    task, environment = action._task, action._task.environment
+    if in_process:
+        with routing.using(Routes(action, task_vars)):
+            yield
+        return
+    # The routes are private to this user and this run.
+    if action._connection.transport == "local" and not action._connection.become and not task.async_val:
+        try:
+            task.environment = [*(environment or []), {routing.ENVIRONMENT: Routes(action, task_vars).save()}]
+        except FleetError as error:
+            raise AnsibleActionFail(str(error), result=error.facts) from None
+    try:
+        yield
+    finally:
+        task.environment = environment
+
+
 def is_possible(action: ActionBase, task_vars: dict[str, Any]) -> bool:
-    """Say whether the module of an action would run beside this process, as the same user and with the same Python."""
+    """Return whether the module would run on the controller, as the same user and with the same Python."""
     task = action._task
     delegated = task_vars.get("ansible_delegated_vars", {}).get(task.delegate_to, task_vars)
     interpreter = action._templar.template(delegated.get("ansible_python_interpreter"))
@@ -97,13 +122,13 @@ def is_possible(action: ActionBase, task_vars: dict[str, Any]) -> bool:
         and not action._connection.become
         and not task.async_val
         and not any(task.environment or [])
-        # Its libraries end a forked process that asks for the proxies.
+        # macOS aborts a forked process that reads the proxy settings.
         and platform.system() != "Darwin"
     )
 
 
 def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> Answer:
-    """Return what the module would: a failure if it fails or the arguments are wrong, and secrets nowhere."""
+    """Validate the arguments, run the module, and return its result with secrets masked."""
     validation = ArgumentSpecValidator(**module.SPEC).validate(arguments)
     params = validation.validated_parameters
     if validation.error_messages:

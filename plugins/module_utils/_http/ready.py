@@ -24,6 +24,7 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import tls_context
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
 
@@ -134,6 +135,9 @@ class Probe(object):
     def _connect(self, limit):
         # type: (float) -> Any
         """Connect to the first address that accepts; names are resolved once, at the first question."""
+        if routing.current():
+            routed = routing.connect(self.host, self.port, limit)
+            return self._secured(routed) if self._tls else routed
         if not self._addresses:
             self._addresses = socket.getaddrinfo(self.host, self.port, 0, socket.SOCK_STREAM)
         problem = None  # type: Optional[EnvironmentError]

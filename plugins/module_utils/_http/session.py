@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The clients that use the library requests, which is on the controller. What runs on a node has to do without."""
+"""Sessions of the requests library, for the controller. Node code uses client.py instead."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -10,12 +10,13 @@ __metaclass__ = type
 
 import contextlib
 import os
+import socket
 import traceback
 
 from ansible.module_utils.basic import missing_required_lib
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, routing
 
 IMPORT_ERROR = None
 TLS_ERRORS = NETWORK_ERRORS = ()  # type: Any
@@ -42,18 +43,53 @@ def new_session():
         raise FleetError(missing_required_lib("requests"), exception=IMPORT_ERROR, reason="library")
     session = requests.Session()
     session.trust_env = False
+    if routing.current():
+        _route(session)
     return session
+
+
+def _route(session):
+    # type: (Any) -> None
+    """Open the session's sockets with routing.connect(), also in the adapter that the influxdb library mounts later."""
+    pools = {"http": _routed_pool(urllib3.HTTPConnectionPool), "https": _routed_pool(urllib3.HTTPSConnectionPool)}
+    adapters = session.adapters
+
+    def mount(prefix, adapter):
+        # type: (str, Any) -> None
+        adapter.poolmanager.pool_classes_by_scheme = pools
+        adapters[prefix] = adapter
+
+    session.mount = mount
+    for mounted in list(adapters.items()):
+        mount(*mounted)
+
+
+def _routed_pool(pool):
+    # type: (Any) -> Any
+    """Return a subclass of a connection pool. urllib3's own SOCKS support overrides the same method."""
+    routed = type(pool.ConnectionCls.__name__, (pool.ConnectionCls,), {"_new_conn": _new_socket})
+    return type(pool.__name__, (pool,), {"ConnectionCls": routed})
+
+
+def _new_socket(http):
+    # type: (Any) -> Any
+    try:
+        return routing.connect(http._dns_host, http.port, http.timeout)
+    except socket.timeout as error:
+        raise urllib3.exceptions.ConnectTimeoutError(http, str(error))
+    except EnvironmentError as error:
+        raise urllib3.exceptions.NewConnectionError(http, str(error))
 
 
 def verification(params):
     # type: (Dict[str, Any]) -> Any
-    """What requests wants: whether to verify, or with which authorities."""
+    """Return the verify argument of requests: a boolean or a CA file."""
     path = params["ca_path"]
     if not params["ssl"] or not params["validate_certs"]:
         return False
     if path and not os.path.isfile(path):
         raise FleetError(
-            "There is no file {0} of authorities to trust".format(path), "a PEM file", "correct ca_path", reason="tls"
+            "The CA file {0} does not exist".format(path), "a PEM file", "correct ca_path", reason="tls"
         )
     return path or True
 
@@ -61,7 +97,7 @@ def verification(params):
 @contextlib.contextmanager
 def explained(url, server):
     # type: (str, str) -> Iterator[None]
-    """Translates what requests raises. Its texts hold neither user nor password, as those are not in the URL."""
+    """Convert exceptions of requests to FleetError. They hold no credentials, which are never in the URL."""
     try:
         yield
     except TLS_ERRORS as error:

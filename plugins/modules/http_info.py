@@ -1,0 +1,101 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: http_info
+short_description: Check that a URL responds with a 2xx status
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Sends a GET request, follows redirects, and fails unless the status is 2xx.
+  - Unlike M(ansible.builtin.uri), it falls back to SSH when it is delegated to a controller that cannot reach the URL.
+requirements:
+  - requests
+extends_documentation_fragment:
+  - dbfleet.upgrade.requests
+attributes:
+  check_mode:
+    support: full
+    description: Changes nothing.
+options:
+  url:
+    description: The HTTP or HTTPS URL.
+    type: str
+    required: true
+  timeout:
+    description: Seconds to wait for the connection, and for the response.
+    type: int
+    default: 30
+"""
+
+EXAMPLES = r"""
+- name: Wait until the load balancer serves requests
+  dbfleet.upgrade.http_info:
+    url: http://lb1:5984/_up
+  delegate_to: localhost
+  register: health
+  until: health.status == 200
+"""
+
+RETURN = r"""
+status:
+  description: The HTTP status, or -1 without a response.
+  returned: always
+  type: int
+  sample: 200
+"""
+
+import re
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {
+    "argument_spec": {
+        "url": {"type": "str", "required": True},
+        "validate_certs": {"type": "bool", "default": True},
+        "ca_path": {"type": "path"},
+        "timeout": {"type": "int", "default": 30},
+    }
+}
+
+
+def answer(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    url = re.sub(r"//[^/]*@", "//", params["url"])
+    try:
+        verify = session.verification(dict(params, ssl=True))
+        with session.new_session() as http, session.explained(url, "an HTTP server"):
+            response = http.get(params["url"], verify=verify, timeout=params["timeout"], stream=True)
+            response.close()
+    except FleetError as error:
+        error.facts["status"] = -1
+        raise
+    message = "{0} responded with status {1}".format(url, response.status_code)
+    if not 200 <= response.status_code < 300:
+        raise FleetError(message, status=response.status_code, reason="server")
+    return {"changed": False, "status": response.status_code, "msg": message}
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(supports_check_mode=True, **SPEC)
+    run(module, lambda: answer(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()
