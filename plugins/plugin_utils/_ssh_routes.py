@@ -57,7 +57,9 @@ class Node:
         manager = task.get_variable_manager()
         self._variables = manager.get_vars(play=task.get_play(), host=manager._inventory.get_host(name), task=task)
         self._templar = action._templar.copy_with_new_env(available_variables=self._variables)
-        self.uses_ssh = str(self._get("ansible_connection") or task.connection).rpartition(".")[2] in SSH_PLUGINS
+        # task.connection is already that of the delegate in recent versions of ansible-core.
+        plugin = self._get("ansible_connection") or self._templar.template(task.get_play().connection)
+        self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS
         self.ssh_host = str(self._get("ansible_ssh_host") or self._get("ansible_host") or name)
         self.ssh_port = int(self._get("ansible_ssh_port") or self._get("ansible_port") or 22)
 

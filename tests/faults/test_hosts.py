@@ -65,9 +65,6 @@ def test_a_server_that_only_its_own_host_can_ask(fleet: Callable[..., Fleet]) ->
         'sed -i \'s/^ *#* *bind-address = ":8086"/bind-address = "127.0.0.1:8086"/\' /etc/influxdb/influxdb.conf;'
         " systemctl restart influxdb; sleep 2",
     )
-    from_outside = one.run()
-    assert from_outside.code != 0
-    assert "api-unreachable" in from_outside.text
     upgraded(one, one.run(influxdb_api_delegate="{{ inventory_hostname }}"))
 
 

@@ -124,8 +124,8 @@ def _relayed(relay, host, port, timeout):
     ours.settimeout(timeout + LOGIN_TIMEOUT)
     with tempfile.TemporaryFile() as errors:
         with contextlib.closing(theirs):
-            # pylint: disable-next=ansible-bad-function  # run_command cannot leave a process running
-            process = subprocess.Popen(relay["argv"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=errors, close_fds=True)
+            process = subprocess.Popen(  # pylint: disable=ansible-bad-function
+relay["argv"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=errors, close_fds=True)
         status = _start(ours, program)
         if status == "0":
             ours.settimeout(timeout)

@@ -76,6 +76,7 @@ def _up(options: argparse.Namespace) -> None:
         https=options.https,
         balancers=options.balancers,
         keep_bytecode=options.keep_bytecode,
+        net_admin=options.net_admin,
         size=options.size,
         indexes=options.index,
     )
@@ -204,6 +205,7 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument(
         "--keep-bytecode", action="store_true", help="compile Ansible's modules once for all nodes, not for every task"
     )
+    up.add_argument("--net-admin", action="store_true", help="let nodes filter their own traffic")
     up.add_argument("--prefix", metavar="PREFIX", help="node names are PREFIX1, PREFIX2, ... (influx, db)")
     up.add_argument(
         "--inventory", type=Path, metavar="FILE", help="where to write the inventory (default: in the cache)"

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import shutil
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from dbfleet_lab import artifacts, inventory, keys, packages
@@ -80,6 +80,8 @@ class Fleets:
         """Start the nodes of all products, which then know each other by name."""
         key = keys.ssh_key(self.cache).with_suffix(".pub")
         wanted = [node for product in products for node in product.nodes(spec)]
+        if spec.net_admin:
+            wanted = [replace(node, capabilities=(*node.capabilities, "NET_ADMIN")) for node in wanted]
         nodes = side_by_side(lambda node: node.boot(self.podman, key, spec.keep_bytecode), wanted)
         hosts = "".join(f"{node.names}\n" for node in nodes)
         side_by_side(lambda node: self.podman.write(node.container, "/etc/hosts", hosts, append=True), nodes)

@@ -36,6 +36,7 @@ class FleetSpec:
     https: bool = False
     balancers: int = 0
     keep_bytecode: bool = False
+    net_admin: bool = False
     size: str = "tiny"
     """The size of production data."""
     indexes: tuple[str, ...] = ()

@@ -1,0 +1,91 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Real relays, started by a shell in place of ssh. The server listens on 127.0.0.1, so 127.0.0.2 refuses direct connections."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import inspect
+import os
+import socket
+import sys
+import threading
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import relay, routing
+
+
+class Routes(object):
+    def __init__(self, directory):
+        self.directory = directory
+        self.argv = ["sh", "-c", 'printf "Welcome\\nto db1"; exec "$@"', "sh", sys.executable, "-c", routing.BOOTSTRAP]
+
+    def requires_relay(self, _host):
+        return False
+
+    def relay(self, _host):
+        return {"node": "db1", "argv": self.argv, "source": inspect.getsource(relay), "is_own": True}
+
+
+@pytest.fixture
+def routes(tmp_path):
+    found = Routes(str(tmp_path))
+    with routing.using(found):
+        yield found
+
+
+def listen(address="127.0.0.1", port=0):
+    server = socket.socket()
+    server.settimeout(60)
+    server.bind((address, port))
+    server.listen(5)
+    return server, server.getsockname()[1]
+
+
+@pytest.mark.parametrize("address", ["127.0.0.1", "127.0.0.9"])
+@pytest.mark.parametrize("direction", [1, -1])
+def test_all_bytes_and_the_end_of_the_stream_are_relayed(routes, address, direction):
+    server, port = listen(address)
+    sender, receiver = [routing.connect("127.0.0.2", port, 60), server.accept()[0]][::direction]
+    data = os.urandom(3 << 20)
+    threading.Thread(target=lambda: (sender.sendall(data), sender.close())).start()
+    assert b"".join(iter(lambda: receiver.recv(65536), b"")) == data
+
+
+def test_a_filtered_port_is_tried_once(routes, monkeypatch):
+    attempts = []
+
+    def dropped(_host, _port, timeout):
+        attempts.append(timeout)
+        raise socket.timeout()
+
+    monkeypatch.setattr(routing, "_direct", dropped)
+    server, port = listen()
+    for _request in range(2):
+        routing.connect("127.0.0.2", port, 60).close()
+        server.accept()
+    assert attempts == [routing.DIRECT_TIMEOUT]
+
+
+def test_an_api_that_stops_accepting_direct_connections_is_unreachable(routes):
+    before, port = listen("127.0.0.2")
+    assert routing.connect("127.0.0.2", port, 60).getpeername() == ("127.0.0.2", port)
+    before.close()
+    after = listen(port=port)[0]
+    with pytest.raises(socket.error, match=r"refused$"):
+        routing.connect("127.0.0.2", port, 60)
+    after.close()
+
+
+def test_errors_name_the_cause_and_the_node(routes):
+    server, port = listen()
+    server.close()
+    with pytest.raises(socket.error, match="Connection refused, through SSH to db1"):
+        routing.connect("127.0.0.2", port, 60)
+    routes.argv = ["sh", "-c", "echo Permission denied. >&2"]
+    with pytest.raises(socket.error, match="Permission denied, through SSH to db1"):
+        routing.connect("127.0.0.2", port, 60)

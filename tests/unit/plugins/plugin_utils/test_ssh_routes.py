@@ -1,0 +1,72 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Route selection in a real ansible-playbook. A script in place of ssh runs the relay locally and logs its arguments."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _ssh_routes
+
+SSH = """#!/bin/sh
+for word; do case $word in User=*) echo "$word" | tr -d '"' >> "$0.log";; esac; done
+exec sh -c "$word"
+"""
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200 if self.path == "/" else 503)
+        self.end_headers()
+
+
+def test_each_address_takes_its_route(tmp_path):
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    ssh, port = tmp_path / "ssh", server.server_port
+    ssh.write_text(SSH)
+    ssh.chmod(0o700)
+    hosts = {
+        "own": {"ansible_host": "127.0.0.1", "ansible_python_interpreter": sys.executable},
+        "peer": {"ansible_host": "127.0.0.2"},
+        "twin1": {"ansible_host": "127.0.0.3", "ansible_port": 2201},
+        "twin2": {"ansible_host": "127.0.0.3", "ansible_port": 2202},
+    }
+
+    def get(host, path="/", **keywords):
+        return {"dbfleet.upgrade.http_info": {"url": f"http://{host}:{port}{path}"}, "register": "result", **keywords}
+
+    tasks = [
+        get("127.0.0.1"),
+        get("127.0.0.2", "/down", failed_when="result.status != 503"),
+        get("localhost"),  # no node has this address
+        get("127.0.0.1", vars={"influxdb_api_port": port}),  # the user's own tunnel
+        get("127.0.0.1"),
+        get("127.0.0.2", environment={"LANG": "C"}),  # in a separate process
+        get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
+    ]
+    variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ inventory_hostname }}"}
+    play = {
+        "hosts": "own",
+        "gather_facts": False,
+        "vars": variables,
+        "tasks": [{"delegate_to": "localhost", "block": tasks}],
+    }
+    (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
+    (tmp_path / "play.yml").write_text(json.dumps([play]))
+    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "LANG": "C.UTF-8"}
+    environment["ANSIBLE_COLLECTIONS_PATH"] = str(Path(_ssh_routes.__file__).parents[5])
+    command = [sys.executable, "-B", "-m", "ansible.cli.playbook", "-i", "hosts.json", "play.yml"]
+    run = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False)
+    server.shutdown()
+    server.server_close()
+    assert run.returncode == 0, run.stdout + run.stderr
+    assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer", "User=own", "User=peer"]
