@@ -13,10 +13,17 @@ PHASES ?= lint+docs-lint+package+lab units+sanity+engine:lab molecule:lab+smoke:
 EXTRA_PHASES := units-extra+sanity-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units engine sanity package lab molecule sample faults real bench demo format clean
+.PHONY: check dev units-fast docs record-release
 .PHONY: test-all test-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-13s %s\n", $$1, $$2 }'
+	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-15s %s\n", $$1, $$2 }'
+
+dev: ## create .venv, in which "pytest path/to/test.py" works
+	@$(PYTHON) tests/tools/dev.py
+
+check: ## lint, types and unit tests on one Python, without root or containers
+	@$(PYTHON) tests/tools/phases.py lint+units-fast
 
 test: ## everything CI runs, with a table of timings (PHASES="lint units" for fewer)
 	@$(PYTHON) tests/tools/phases.py $(PHASES)
@@ -30,11 +37,20 @@ test-extra: ## only what "make test-all" adds to "make test"
 lint: ## ruff, mypy, yamllint, shellcheck, ansible-lint
 	@$(PYTHON) tests/tools/lint.py
 
-docs-lint: ## plugin and role documentation, changelog fragments
+docs: ## generate docs/reference and CHANGELOG.md
+	@"$$($(PYTHON) tests/tools/venvs.py lint)/python" tests/tools/docs.py
+
+record-release: ## add a release to the compatibility tests (COMMIT=TAG)
+	@"$$($(PYTHON) tests/tools/venvs.py units 3.11)/python" tests/tools/release.py $(COMMIT)
+
+docs-lint: ## plugin documentation, changelog fragments, generated files, links and names in the docs
 	@$(PYTHON) tests/tools/docs_lint.py
 
 units: ## unit tests on the oldest and the newest Python (PYTHONS="3.11", TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/units.py
+
+units-fast: ## unit tests on one Python in parallel, without tests/unit/lab_* (TESTS="tests/unit/...")
+	@$(PYTHON) tests/tools/dev.py --units
 
 units-extra: ## unit tests on the Pythons in between
 	@$(PYTHON) tests/tools/units.py --extra
@@ -52,7 +68,7 @@ sanity-extra: ## ansible-test sanity on the newest ansible-core, with pylint
 package: ## build, import as Galaxy does, install, show every plugin's documentation
 	@$(PYTHON) tests/tools/package.py
 
-lab: ## what the scenarios run on: packages, images
+lab: ## build the packages and images for the container tests
 	@$(LAB) setup
 	@$(LAB) build
 
@@ -74,10 +90,10 @@ faults: lab ## every fault: upgrades that are killed, cut off and broken on purp
 
 # The lab, whoever starts it, takes these in place of its own.
 real: export DBFLEET_LAB_PACKAGES = $(abspath $(PACKAGES))
-real: lab ## upgrades with the vendors' packages, there and back (PACKAGES=FOLDER, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
+real: lab ## upgrades and rollbacks with the vendors' packages (PACKAGES=DIRECTORY, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
 	@tests/real/run
 
-bench: lab ## how long upgrades and proofs take
+bench: lab ## measure downtime and controller cost
 	@tests/bench/run
 
 demo: ## one upgrade from end to end, to watch

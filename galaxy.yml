@@ -7,7 +7,7 @@ version: 0.1.0
 readme: README.md
 authors:
   - dbfleet contributors (https://github.com/dbfleet)
-description: Upgrades fleets of InfluxDB, Cloudant Local and Apache CouchDB, and proves that nothing was lost
+description: Upgrades fleets of InfluxDB, Cloudant Local and Apache CouchDB, and verifies their data
 license:
   - GPL-3.0-or-later
 tags:
@@ -29,6 +29,9 @@ build_ignore:
   - .config
   - .github
   - .gitignore
+  - .hypothesis
+  - .pytest_cache
+  - .venv
   - .yamllint
   - Makefile
   - changelogs/fragments

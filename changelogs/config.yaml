@@ -12,7 +12,6 @@ new_plugins_after_name: removed_features
 notesdir: fragments
 output_formats:
   - rst
-  - md
 prelude_section_name: release_summary
 prelude_section_title: Release Summary
 sanitize_changelog: true

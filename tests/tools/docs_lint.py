@@ -12,7 +12,7 @@ import venvs
 
 
 def docs_lint() -> bool:
-    """Run both of antsibull's checks over a copy of the tree."""
+    """Run docs_checks.py, and antsibull's checks on a copy of the tree."""
     tools = venvs.environment("lint") / "bin"
     tree = common.copy_tree("docs-lint")
     ansible = common.ansible_settings(tools, common.collections_path(tree))
@@ -25,6 +25,7 @@ def docs_lint() -> bool:
     ]
     return common.attempt_all(
         {
+            "Markdown": partial(common.run, tools / "python", Path(__file__).with_name("docs_checks.py")),
             "antsibull-docs": partial(common.run, *docs, cwd=tree, env=ansible),
             "antsibull-changelog": partial(common.run, tools / "antsibull-changelog", "lint", cwd=tree),
         }

@@ -46,10 +46,10 @@ def acceptable_pythons(name: str) -> list[str]:
     return match.group(1).split()
 
 
-def environment(name: str, version: str | None = None) -> Path:
-    """Return the folder of an environment, made now where it is missing or was left unfinished."""
+def environment(name: str, version: str | None = None, owner: str = "") -> Path:
+    """Return the directory of an environment, and create it if needed. Each owner gets a separate one."""
     version, python = pythons.find_first([version] if version else acceptable_pythons(name))
-    digest = hashlib.sha256((str(python) + read_requirements(requirement_file(name))).encode()).hexdigest()[:12]
+    digest = hashlib.sha256((owner + str(python) + read_requirements(requirement_file(name))).encode()).hexdigest()[:12]
     folder = common.CACHE / "venv" / f"{name}-py{version}-{digest}"
     folder.parent.mkdir(parents=True, exist_ok=True)
     with open(f"{folder}.lock", "w", encoding="utf-8") as lock:

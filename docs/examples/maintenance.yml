@@ -1,0 +1,32 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Needs admin_user, admin_password and members: [{host: db1.example.com, port: 5984}, ...].
+# The first member is the node to work on, and node_name is its Erlang name, such as couchdb@db1.example.com.
+- name: Work on one CouchDB or Cloudant node in maintenance mode
+  hosts: localhost
+  gather_facts: false
+  module_defaults:
+    dbfleet.upgrade.cloudant_maintenance:
+      host: "{{ members[0].host }}"
+      port: "{{ members[0].port }}"
+      username: "{{ admin_user }}"
+      password: "{{ admin_password }}"
+  tasks:
+    - name: Enable maintenance mode and wait until the peers see it
+      dbfleet.upgrade.cloudant_maintenance:
+        state: enabled
+        observers: "{{ members[1:] }}"
+
+    # Your tasks go here. If one fails, the node stays in maintenance mode.
+
+    - name: Wait until the node's replicas have caught up
+      dbfleet.upgrade.cloudant_sync:
+        nodes: "{{ members }}"
+        node: "{{ node_name }}"
+        username: "{{ admin_user }}"
+        password: "{{ admin_password }}"
+
+    - name: Disable maintenance mode
+      dbfleet.upgrade.cloudant_maintenance:
+        state: disabled

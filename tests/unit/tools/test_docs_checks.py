@@ -1,0 +1,77 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Each documentation check accepts a correct page and finds its kind of mistake."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+
+@pytest.fixture
+def checks(monkeypatch):
+    monkeypatch.syspath_prepend(Path(__file__).parents[2] / "tools")
+    return import_module("docs_checks")
+
+
+def write(root, files):
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+
+
+def subjects(problems):
+    return [problem.rpartition(" ")[2] for problem in problems]
+
+
+def test_links(checks, tmp_path):
+    pages = {
+        tmp_path
+        / "a.md": "[x](b.md#from-010-fleet_x) [x](https://example.com) `[x](code)` [x](b.md#comment) ![x](c.png)",
+        tmp_path / "b.md": "## From 0.10: `fleet_x`\n```\n# comment\n```\n[x](#gone)",
+    }
+    assert subjects(checks.broken_links(pages)) == ["b.md#comment", "c.png", "#gone"]
+
+
+def test_names(checks, tmp_path):
+    write(tmp_path, {"Makefile": "test:\n", "playbooks/go.yml": "fleet_canary", "plugins/modules/info.py": ""})
+    good = "We make sure: `make test`, `dbfleet.upgrade.info`\n\n    ansible-playbook dbfleet.upgrade.go -e fleet_canary=1\n"
+    bad = "`make tset`, `dbfleet.upgrade.gone`\n\n    ansible-playbook dbfleet.upgrade.info -e fleet_canery=1\n"
+    assert subjects(checks.unknown_names(tmp_path, {"good": good, "bad": bad})) == [
+        "info",
+        "gone",
+        "tset",
+        "fleet_canery",
+    ]
+
+
+def test_headings(checks, tmp_path):
+    write(tmp_path, {"roles/db/tasks/upgrade.yml": ""})
+    page = "".join(f"## {title}\n### Detail\n" for title in checks.PATH_HEADINGS)
+    assert not list(checks.wrong_headings(tmp_path, {tmp_path / "docs/db.md": page}))
+    assert list(checks.wrong_headings(tmp_path, {tmp_path / "docs/db.md": page + "## Findings\n"}))
+
+
+def test_findings(checks, tmp_path):
+    source = 'NEW = "new"\nfinding("known", "error", a, b)\nCheck(NEW, level)'
+    catalogue = "known: {severity: [error], meaning: a, action: b}\ngone: {severity: fatal, meaning: a, action: b}"
+    write(tmp_path, {"plugins/plugin_utils/a.py": source, "meta/findings/db.yml": catalogue})
+    assert [problem.split()[1] for problem in checks.mismatched_findings(tmp_path)] == ["gone", "new"]
+    assert [problem.split()[1] for problem in checks.malformed_findings(tmp_path)] == ["gone"]
+
+
+def test_stale_files(checks, tmp_path):
+    write(tmp_path / "docs/reference", {"current.md": "a", "edited.md": "b", "obsolete.md": "a"})
+    generated = {tmp_path / f"docs/reference/{name}.md": "a" for name in ("current", "edited", "missing")}
+    stale = [Path(problem.partition(":")[0]).stem for problem in checks.stale_files(tmp_path, generated)]
+    assert stale == ["edited", "missing", "obsolete"]
+
+
+def test_options_render_as_markdown(checks):
+    option = {"description": [r"V(a|f(\))", "M(dbfleet.upgrade.b)"], "default": False, "type": "bool"}
+    row = checks.docs.options_table({"outer": {"suboptions": {"inner": option}}}).splitlines()[-1]
+    assert row == r"| `outer.inner` | bool | `false` | `a\|f()` [b](../modules/b.md) |"
