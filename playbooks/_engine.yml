@@ -1,40 +1,49 @@
 ---
-# The engine of every upgrade, and of every way back: what each play may change, and why it stands where it stands, is told in docs/architecture.md.
-# Nothing is connected to: Ansible puts each host's variables together, those of the playbook included.
-- name: Hear what is wanted
+# The plays of every upgrade, migration and rollback; see docs/architecture.md.
+# No play needs localhost, which --limit removes. It is listed so that a run without any reachable node still reaches its report.
+- name: Collect upgrade settings
   hosts: "{{ fleet_hosts | default(fleet_group | default('all')) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
-    - name: Note what is wanted of the node
+    - name: Collect the node's settings
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
         tasks_from: wish
 
-- name: Check what was asked
-  hosts: localhost
+- name: Validate settings and packages
+  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
-    - name: Read the packages
+    - name: Start the run
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
         tasks_from: ask
         rolespec_validate: false
 
-- name: Detect and check
-  hosts: "{{ fleet_hosts | default(fleet_group | default('all')) }}"
+- name: Run preflight checks
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts | default([])) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
-    - name: Look at the node
-      ansible.builtin.import_role:
+    - name: Inspect the node
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: detect
         rolespec_validate: false
+      when: inventory_hostname in hostvars['localhost'].fleet_asked_hosts | default([])
 
 - name: Plan
-  hosts: localhost
+  hosts: *everyone
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
@@ -45,19 +54,23 @@
         rolespec_validate: false
 
 - name: Lock and stage
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_planned | default([])) }}"
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts if hostvars['localhost'].fleet_planned | default([]) else []) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
-    - name: Make everything ready before the first node is touched
+    - name: Prepare every node before the first one changes
       ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: stage
         rolespec_validate: false
-      when: inventory_hostname in hostvars['localhost'].fleet_planned
+      when: inventory_hostname in hostvars['localhost'].fleet_planned | default([])
 
 - name: Queue
-  hosts: localhost
+  hosts: *everyone
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
@@ -67,44 +80,42 @@
         tasks_from: queue
         rolespec_validate: false
 
-# Each batch holds one host more than its wave: the wave itself, which announces it and keeps the play alive when
-# every node of the wave becomes unreachable (Ansible ends a playbook whose whole batch is lost).
 - name: Change the nodes, wave by wave
-  hosts: "{{ hostvars['localhost'].fleet_queue | default(['localhost'], true) }}"
-  serial: "{{ hostvars['localhost'].fleet_batch_sizes | default([1], true) }}"
-  order: inventory
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_queue + hostvars['localhost'].fleet_asked_hosts
+    if hostvars['localhost'].fleet_queue | default([]) else []) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
-    - name: Announce the wave
-      ansible.builtin.debug:
-        msg: "{{ fleet_wave_announcement }}"
-      when: fleet_wave_announcement is defined
-    - name: Upgrade the node, or take it back
-      ansible.builtin.include_role:
+    - name: Run the waves
+      ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: upgrade
+        tasks_from: waves
         rolespec_validate: false
-      when: fleet_ready | default(false)
 
-- name: Release
+- name: Unlock
   hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_locked | default([])) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
-    - name: Give the locks back
+    - name: Release the locks
       ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: release
         rolespec_validate: false
-      when: inventory_hostname in hostvars['localhost'].fleet_locked
+      when: inventory_hostname in hostvars['localhost'].fleet_locked | default([])
 
 - name: Report
-  hosts: localhost
+  hosts: *everyone
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
-    - name: Tell what happened
+    - name: Report the results
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
         tasks_from: report

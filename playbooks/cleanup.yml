@@ -1,9 +1,12 @@
 ---
 - name: Remove the backups, snapshots and packages of verified changes
   hosts: "{{ fleet_hosts | default('all') }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
+    # Included, so that --start-at-task cannot skip its checks.
     - name: Clean up
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.cleanup

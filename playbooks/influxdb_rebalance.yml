@@ -1,9 +1,12 @@
 ---
 - name: Spread the shards of clusters of InfluxDB over their data nodes
   hosts: "{{ fleet_hosts | default('influxdb_enterprise') }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
+    # Included, so that --start-at-task cannot skip its checks.
     - name: Rebalance
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rebalance

@@ -6,4 +6,4 @@
     fleet_path: auto
     fleet_direction: recover
     # A database node that Ansible does not reach can leave maintenance all the same, if it was named.
-    fleet_remote_role: "{{ 'cloudant_db' if fleet_hosts is defined and cloudant_db_admin_user is defined else '' }}"
+    fleet_remote_role: "{{ 'cloudant_db' if (fleet_hosts is defined or ansible_limit | default('')) and cloudant_db_admin_user is defined else '' }}"

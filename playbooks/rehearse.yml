@@ -3,6 +3,8 @@
 ---
 - name: Collect the rehearsal settings
   hosts: "{{ fleet_hosts | default('influxdb') }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
@@ -14,7 +16,9 @@
         fleet_path: influxdb
 
 - name: Read the packages
-  hosts: localhost
+  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
@@ -28,6 +32,8 @@
 # With localhost in the play, the report is written even if every node becomes unreachable.
 - name: Try the new InfluxDB version on a snapshot of each node
   hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts | default([])) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: true
   tasks:
@@ -37,7 +43,9 @@
       when: inventory_hostname in hostvars['localhost'].fleet_asked_hosts
 
 - name: Report the rehearsal
-  hosts: localhost
+  hosts: *everyone
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:

@@ -1,10 +1,12 @@
 ---
-- name: Write the report again from report.json
-  hosts: localhost
+- name: Render a report again, or merge the reports of several jobs
+  hosts: localhost,all
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
   gather_facts: false
   become: false
   tasks:
     - name: Render the report
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
         tasks_from: rewrite

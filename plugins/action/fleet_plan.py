@@ -26,6 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import unpack
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import plain
 
 ARGUMENTS: dict[str, Any] = {
@@ -39,9 +40,12 @@ ARGUMENTS: dict[str, Any] = {
             "canary": {"type": "int", "default": 0},
             "wave_limit": {"type": "int", "default": 10},
             "pause_after": {"type": "int", "default": 0},
+            "soak_time": {"type": "int", "default": 0},
+            "deadline": {"type": "int", "default": 0},
         },
     },
     "saved": {"type": "path"},
+    "artifact": {"type": "dict"},
     "dest": {"type": "path"},
 }
 
@@ -69,6 +73,8 @@ def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     saved, dest = arguments["saved"], arguments["dest"]
     if saved:
         plan = _held_to(_load(saved), plan)
+    if arguments["artifact"] is not None:
+        plan = _held_to(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
     text = table(plan)
     display.display(text)
     if dest and not check_mode and not _same_file(saved, dest):

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import glob
 import time
 from pathlib import Path
 from typing import Any
@@ -15,6 +16,8 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact, unpack
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.origin import completed
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts, plain
@@ -27,9 +30,11 @@ ARGUMENTS: dict[str, Any] = {
     "plan": {"type": "raw"},
     "nodes": {"type": "raw"},
     "source": {"type": "path"},
+    "merge": {"type": "list", "elements": "raw"},
+    "quiet": {"type": "bool", "default": False},
 }
 RULES: dict[str, Any] = {
-    "mutually_exclusive": [("source", "run"), ("source", "plan"), ("source", "nodes")],
+    "mutually_exclusive": [("source", "merge", name) for name in ("run", "plan", "nodes")],
     "required_one_of": [("dest", "source")],
 }
 
@@ -59,11 +64,14 @@ def _reported(arguments: Facts, check_mode: bool) -> Facts:
     texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
     if not check_mode:
         files.write(folder, texts)
-    Display().display(summary(report, None if check_mode else str(folder / files.HTML)))
+    if not arguments["quiet"]:
+        Display().display(summary(report, None if check_mode else str(folder / files.HTML)))
     return {
         "changed": False,  # a report tells of the fleet and is no part of it
+        "quiet": arguments["quiet"],
         "ok": report["ok"],
         "verdict": report["verdict"],
+        "artifact": artifact(report, arguments["plan"]),
         "report": str(source or folder / files.JSON),
         "html": str(folder / files.HTML),
         "markdown": str(folder / files.MARKDOWN),
@@ -72,6 +80,17 @@ def _reported(arguments: Facts, check_mode: bool) -> Facts:
 
 
 def _of_run(arguments: Facts) -> Facts:
-    """Return the report of a run that has just ended."""
+    """Return the report of this run, or the merged report of earlier jobs."""
+    if arguments["merge"]:
+        return merge([report for source in arguments["merge"] for report in _load_all(source)])
     run = arguments["run"] if isinstance(arguments["run"], dict) else {}
     return build(completed(run, time.time(), COLLECTION), arguments["plan"], arguments["nodes"])
+
+
+def _load_all(source: Any) -> list[Facts]:
+    """Return the reports of a job artifact, a file, a report directory or a glob pattern."""
+    if not isinstance(source, str):
+        return [load(unpack(source, "report"), "A job artifact")]
+    given = Path(source).expanduser()
+    paths = [given] if given.exists() else sorted(map(Path, glob.glob(str(given)))) or [given]
+    return [load(files.read(path / files.JSON if path.is_dir() else path), str(path)) for path in paths]

@@ -126,7 +126,8 @@ class CallbackModule(Default):
             super().v2_runner_on_ok(result)
             return
         self._follow(result)
-        self._reported = self._reported or result._task.action == "dbfleet.upgrade.fleet_report"
+        if result._task.action == "dbfleet.upgrade.fleet_report":
+            self._reported = not result._result.get("quiet")
         if result._task.action in C._ACTION_DEBUG:
             message = result._result.get("msg", "")
             if isinstance(message, list):

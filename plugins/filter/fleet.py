@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Shape the engine's data
 description:
-  - Applies one of the engine's pure functions, most of them those of C(plugin_utils/_engine.py), to its data.
+  - Applies one of the engine's pure functions, most of them those of C(plugin_utils/_engine), to its data.
   - Made for the role P(dbfleet.upgrade.fleet#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -37,38 +37,31 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("package_of", "unproved"),
+    "_deprecated": ("package_of", "unproved", "wave_places", "without"),
     "_cleanup": ("cleanup_listing", "cleanup_refusal"),
-    "_engine": (
+    "_engine.detection": ("detected", "machine", "plan_nodes", "role_of"),
+    "_engine.errors": ("hook_reason", "reason", "unseen"),
+    "_engine.hooks": ("after_hook_failure", "hooks_finished", "succeeded"),
+    "_engine.inventory": ("members",),
+    "_engine.packages": ("moves", "packages", "packages_of", "swap_package", "way_back"),
+    "_engine.peers": ("peer_findings", "peer_gate", "peers_to_check"),
+    "_engine.results": ("report_nodes", "unfinished_nodes"),
+    "_engine.settings": ("settings",),
+    "_engine.start": ("refusal", "start"),
+    "_engine.waves": (
         "batch_sizes",
         "behind",
-        "detected",
         "held",
         "locked",
-        "machine",
-        "members",
-        "moves",
         "nothing_to_do",
-        "packages_of",
-        "packages",
         "plan_node",
-        "plan_nodes",
         "planned",
         "queue",
-        "reason",
-        "refusal",
-        "report_nodes",
-        "role_of",
-        "settings",
-        "swap_package",
         "to_undo",
         "turn",
-        "unseen",
-        "wave_places",
-        "way_back",
-        "without",
+        "wave_timing",
+        "not_ready",
     ),
-    "_inputs.values": ("as_dict", "as_list", "package_source"),
     "_node.checks": ("speaking_against",),
     "_node.installation": ("of_conffiles", "of_installation"),
     "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),

@@ -79,6 +79,17 @@ options:
         description: End the run after this wave. V(0) means that it does not pause.
         type: int
         default: 0
+      soak_time:
+        description: Seconds between waves, to show in the plan.
+        type: int
+        default: 0
+      deadline:
+        description: The time after which no node starts, in seconds since 1970, to show in the plan. V(0) means none.
+        type: int
+        default: 0
+  artifact:
+    description: The RV(dbfleet.upgrade.fleet_report#module:artifact) of an earlier job. Its plan is used like O(saved).
+    type: dict
   saved:
     description:
       - A plan.json of an earlier run. The plan is refused if it differs in anything that matters from the saved one.

@@ -78,6 +78,16 @@ options:
       - The C(report.json) of an earlier run, to write the other files again. It is not changed itself.
       - Mutually exclusive with O(run), O(plan) and O(nodes).
     type: path
+  merge:
+    description:
+      - Reports to merge into O(dest). Each is a C(report.json), its directory, a glob pattern for either, or an RV(artifact).
+      - Mutually exclusive with O(source), O(run), O(plan) and O(nodes).
+    type: list
+    elements: raw
+  quiet:
+    description: Do not show the summary.
+    type: bool
+    default: false
 attributes:
   action:
     support: full
@@ -128,6 +138,14 @@ verdict:
   returned: success
   type: str
   sample: 3 of 3 nodes run InfluxDB 1.4.3 and hold everything they held before.
+quiet:
+  description: Whether the summary was withheld.
+  returned: success
+  type: bool
+artifact:
+  description: C(ok), C(verdict), and the C(plan) and C(report) as zlib-compressed JSON in Base64, for M(ansible.builtin.set_stats).
+  returned: success
+  type: dict
 report:
   description:
     - Path of C(report.json), whose form is described in C(docs/report.schema.json) of this collection. O(source) where it was given.

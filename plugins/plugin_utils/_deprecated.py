@@ -67,3 +67,16 @@ def compared_with(before: Facts, results: Sequence[Facts]) -> dict[str, Any]:
     """Return one comparison record for a loop of influxdb_fingerprint over data nodes."""
     worst = next((result for result in results if result["differences"]), results[0])
     return {**query_record(before, worst), "differences": differences(results)}
+
+
+def without(hosts: Sequence[str], hostvars: Facts, fact: str) -> list[str]:
+    """Return the hosts on which a fact is missing or false."""
+    return [host for host in hosts if not hostvars[host].get(fact)]
+
+
+def wave_places(plan: Facts) -> list[dict[str, str]]:
+    """Return a name and an announcement for each wave."""
+    return [
+        {"name": f"wave-{number}", "announcement": f"Wave {number} of {len(plan['waves'])}: {', '.join(wave)}"}
+        for number, wave in enumerate(plan["waves"], 1)
+    ]

@@ -55,15 +55,6 @@ def test_hosts_that_want_different_runs_are_refused(fleet: Callable[..., Fleet])
     assert "Nothing was changed" in run.text
 
 
-@pytest.mark.parametrize("limit", ["influx1", "influx1,localhost"])
-def test_a_limit_is_refused_with_what_to_do_instead(fleet: Callable[..., Fleet], limit: str) -> None:
-    two = fleet("--nodes", "2")
-    run = two.run("--limit", limit)
-    assert run.code != 0
-    assert f"fleet_hosts='{limit}'" in run.text
-    assert two.version("influx1") == "1.3.9"
-
-
 def test_each_host_has_a_target_of_its_own(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
     two = fleet("--nodes", "2")
     for host, version in {"influx1": "1.4.3", "influx2": "1.8.10"}.items():

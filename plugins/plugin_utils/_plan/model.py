@@ -29,6 +29,8 @@ RECOVER = "recover"
 ROLLBACK = "rollback"
 DIRECTIONS = (FORWARD, RECOVER, ROLLBACK)
 
+HOOKS = ("before_node", "after_node", "on_failure", "always")
+
 
 class Reader:
     """One mapping out of a playbook or a file, read key by key; anything unexpected is a FleetError that names the place."""
@@ -218,6 +220,11 @@ class Node:
     moved: bool
     reachable: bool
     reason: str
+    hooks: tuple[tuple[str, str], ...]
+
+
+def _read_hooks(data: Reader | None) -> tuple[tuple[str, str], ...]:
+    return tuple((name, data.text(name)) for name in HOOKS if data and data.text(name))
 
 
 def read_node(entry: Any) -> Node:
@@ -251,6 +258,7 @@ def read_node(entry: Any) -> Node:
         snapshot_bytes=data.number("snapshot_bytes"),
         rollback_removed=data.flag("rollback_removed", False),
         findings=tuple(settle(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
+        hooks=_read_hooks(data.part("hooks")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -269,6 +277,8 @@ class Options:
     canary: int = 0
     wave_limit: int = 10
     pause_after: int = 0
+    soak_time: int = 0
+    deadline: int = 0
 
 
 def read_options(entry: Any) -> Options:
@@ -280,6 +290,8 @@ def read_options(entry: Any) -> Options:
         canary=data.number("canary"),
         wave_limit=data.number("wave_limit") if "wave_limit" in entry else Options.wave_limit,
         pause_after=data.number("pause_after"),
+        soak_time=data.number("soak_time"),
+        deadline=data.number("deadline"),
     )
 
 
@@ -313,6 +325,7 @@ class PlannedNode:
     snapshot_bytes: int = 0
     backup_id: str = ""
     package: Package | None = None
+    hooks: tuple[tuple[str, str], ...] = ()
 
     def to_dict(self) -> dict[str, Any]:
         """Write the node for JSON."""
@@ -322,6 +335,7 @@ class PlannedNode:
         return {
             **data,
             "wave": self.wave or None,
+            "hooks": dict(self.hooks),
             "after": list(self.after),
             "steps": [asdict(step) for step in self.steps],
         }
@@ -345,6 +359,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         moves=data.flag("moves", False),
         disk_needed=data.number("disk_needed"),
         snapshot_bytes=data.number("snapshot_bytes"),
+        hooks=_read_hooks(data.part("hooks")),
         backup_id=data.text("backup_id"),
         package=read_package_facts(data.part("package")),
     )

@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
+from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -42,12 +43,14 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve, untested
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import cut_waves
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 # What this module itself can find, and what only shows after the plan; naming one of these in fleet_accept is never a mistake.
 _OWN_BLOCKERS = (
     "node-unreachable",
     "one-way",
+    "peer-unhealthy",
     ACCEPT_PARTIAL,
     "security-changed",
     "values-different",
@@ -96,7 +99,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         waves=_waves_now(planned) if verdict == GO else (),
         verify_only=tuple(node.name for node in planned if node.state == NOTHING),
         findings=tuple(findings),
-        notes=_notes(planned, paths) if wanted.direction == FORWARD else (),
+        notes=(*(_notes(planned, paths) if wanted.direction == FORWARD else ()), *_schedule_notes(planned, wanted)),
         verdict=verdict,
         verdict_reason=reason,
     )
@@ -173,6 +176,7 @@ def _planned(node: Node, options: Options, state: str, reason: str = "") -> Plan
         role=node.role or options.path,
         state=state,
         reason=reason,
+        hooks=node.hooks,
     )
 
 
@@ -424,34 +428,6 @@ def _turns(nodes: Sequence[PlannedNode], whole: Collection[str]) -> list[list[st
     return [together, *alone] if together else alone
 
 
-def cut_waves(queues: Sequence[Sequence[Sequence[str]]], limit: int, canary: int) -> list[list[str]]:
-    """Cut the clusters' queues of turns into waves, each with at most one turn of a cluster and at most `limit` nodes (0: any number).
-
-    A turn is a node, or all nodes of a cluster that change at once; one of more nodes than the limit has a wave of its own. The first
-    wave holds at most `canary` nodes if that is not 0. Where not every cluster fits into a wave, those with most turns left go first, as
-    they decide how many waves there have to be; the canaries are the first of the inventory.
-    """
-    rest = [list(queue) for queue in queues]
-    waves: list[list[str]] = []
-    while any(rest):
-        waiting = [queue for queue in rest if queue]
-        is_first = bool(canary) and not waves
-        size = min(canary, limit or canary) if is_first else limit
-        order = waiting if is_first else sorted(waiting, key=lambda queue: -len(queue))
-        chosen = _fitting([queue[0] for queue in order], size)
-        waves.append([name for queue in waiting if queue[0] in chosen for name in queue.pop(0)])
-    return waves
-
-
-def _fitting(turns: Sequence[Sequence[str]], size: int) -> list[Sequence[str]]:
-    """Return as many turns as there is room for, one at least. size 0: all."""
-    chosen: list[Sequence[str]] = []
-    for turn in turns:
-        if not chosen or not size or sum(map(len, chosen)) + len(turn) <= size:
-            chosen.append(turn)
-    return chosen
-
-
 def _placed(
     node: PlannedNode, numbers: dict[str, int], cluster: Sequence[str], canaries: Sequence[str], pause_after: int
 ) -> PlannedNode:
@@ -466,8 +442,11 @@ def _placed(
 
 
 def _waves_now(planned: Sequence[PlannedNode]) -> tuple[tuple[str, ...], ...]:
-    numbers = sorted({node.wave for node in planned if node.state == UPGRADE})
-    return tuple(tuple(node.name for node in planned if node.wave == number) for number in numbers)
+    waves: dict[int, list[str]] = {}
+    for node in planned:
+        if node.state == UPGRADE:
+            waves.setdefault(node.wave, []).append(node.name)
+    return tuple(tuple(waves[wave]) for wave in sorted(waves))
 
 
 def _unknown_accepts(found: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:
@@ -553,3 +532,16 @@ def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, 
         note for node in planned if node.path for note in rows[node.path].notes_for(node.from_version, node.to_version)
     )
     return tuple(dict.fromkeys(notes))
+
+
+def _schedule_notes(planned: Sequence[PlannedNode], options: Options) -> Iterable[str]:
+    hooks: dict[tuple[str, str], list[str]] = {}
+    for node in planned:
+        for hook in node.hooks if node.state == UPGRADE else ():
+            hooks.setdefault(hook, []).append(node.name)
+    for (name, file), hosts in hooks.items():
+        yield f"Hook {name} on {names(hosts)}: {file}"
+    if options.soak_time:
+        yield f"Soak time between waves: {options.soak_time} s."
+    if options.deadline:
+        yield f"No node starts after {datetime.fromtimestamp(options.deadline, timezone.utc):%Y-%m-%d %H:%M:%S} UTC."

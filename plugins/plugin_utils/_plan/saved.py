@@ -66,6 +66,8 @@ def _different_node(before: PlannedNode, now: PlannedNode, done: bool) -> Iterab
         yield f"{now.name} was to go to {before.to_version}, and now to {now.to_version}"
     if done:
         return
+    if before.hooks != now.hooks:
+        yield f"The hooks of {now.name} changed"
     if _digest(before) != _digest(now):
         yield f"{now.name} was to take the package with the sha256 {_digest(before)}, and now {_digest(now)}"
     if before.from_version != now.from_version:
@@ -81,21 +83,18 @@ def _intent(node: PlannedNode) -> str:
 def _different_order(saved: Plan, current: Plan, done: set[str]) -> list[str]:
     """Compare the order. Where nodes are done, the others may be in an earlier wave, but never before a node of their cluster."""
     if not done:
-        before = [node.name for node in saved.nodes if _wave_of(current, node.name) != node.wave]
-        return [f"The waves changed for {names(before)}"] if before else []
-    changed = [
-        node.name
-        for node in current.nodes
-        if node.wave and _earlier(current, node) - done != _earlier(saved, node) - done
-    ]
+        waves = {node.name: node.wave for node in current.nodes}
+        moved = [node.name for node in saved.nodes if waves[node.name] != node.wave]
+        return [f"The waves changed for {names(moved)}"] if moved else []
+    before, now = _predecessors(saved, done), _predecessors(current, done)
+    changed = [node.name for node in current.nodes if node.wave and before[node.name] != now[node.name]]
     return [f"The order of the nodes changed for {names(changed)}"] if changed else []
 
 
-def _wave_of(plan: Plan, name: str) -> int:
-    return next(node.wave for node in plan.nodes if node.name == name)
-
-
-def _earlier(plan: Plan, node: PlannedNode) -> set[str]:
-    """Return those nodes of the node's own cluster that it waits for."""
-    own = {one.name for one in plan.nodes if one.cluster == node.cluster}
-    return {name for one in plan.nodes if one.name == node.name for name in one.after if name in own}
+def _predecessors(plan: Plan, done: set[str]) -> dict[str, set[str]]:
+    """Return, for each node, the unfinished nodes of its own cluster that it waits for."""
+    clusters = {node.name: node.cluster for node in plan.nodes}
+    return {
+        node.name: {name for name in node.after if clusters.get(name) == node.cluster and name not in done}
+        for node in plan.nodes
+    }

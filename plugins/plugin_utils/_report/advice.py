@@ -64,6 +64,8 @@ def _whole(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts
     """Return the next steps that belong to no single node."""
     if not nodes and plan is not None and plan["verdict"] != "refused":
         return [_general("Look at the inventory and at fleet_hosts: no host was selected.")]
+    if plan is None and any(node["status"] == "unknown" for node in nodes):
+        return []
     if plan is None:
         return [
             _general("Mend what kept the plan from being made, which is said below or in the playbook's output.", AGAIN)

@@ -90,7 +90,19 @@ def _nodes(run: Facts, plan: Facts | None, found: Sequence[Facts]) -> list[Facts
     names = [name for name in dict.fromkeys([*rows, *facts]) if name]
     for node in facts.values():
         node["timeline"] = [{**entry, "status": phase_status(entry)} for entry in node["timeline"]]
-    judged = [_node(facts[name], {**rows.get(name, {}), "wave": waves.get(name)}, run, plan) for name in names]
+    findings: dict[str, list[Facts]] = {}
+    for finding in plan["findings"] if plan else []:
+        findings.setdefault(finding["node"], []).append(finding)
+    clusters: dict[str | None, list[Facts]] = {}
+    for name, row in rows.items():
+        postponed = name and (facts[name]["outcome"] or {}).get("status") == "later"
+        clusters.setdefault(row["cluster"], []).append({**row, "state": "later"} if postponed else row)
+    judged = []
+    for name in names:
+        row = {**rows.get(name, {}), "wave": waves.get(name)}
+        # Each node sees only its own findings and cluster, which keeps the cost linear.
+        own = plan and {**plan, "findings": findings.get(name, []), "nodes": clusters.get(row.get("cluster"), [])}
+        judged.append(_node(facts[name], row, run, own))
     return sorted(judged, key=lambda node: STATUSES.index(node["status"]))
 
 

@@ -199,6 +199,7 @@ read_run = record(
         "path": text,
         "check": flag,
         "plan_only": flag,
+        "slice": text,
     }
 )
 

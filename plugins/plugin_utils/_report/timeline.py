@@ -23,7 +23,19 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape impo
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)
 
 # Phases that belong to a node's wave; the earlier ones are done for all nodes together.
-_WAVE_PHASES = ("backup", "upgrade", "verify", "copy", "compare", "finish", "rollback")
+_WAVE_PHASES = (
+    "backup",
+    "upgrade",
+    "verify",
+    "copy",
+    "compare",
+    "finish",
+    "rollback",
+    "before_node",
+    "after_node",
+    "on_failure",
+    "always",
+)
 
 
 @dataclasses.dataclass(frozen=True)

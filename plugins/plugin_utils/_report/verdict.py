@@ -57,7 +57,9 @@ def is_ok(plan: Facts | None, nodes: Nodes) -> bool:
 
 def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
-    untouched = not any(node["status"] == "done" or status.was_changed(node) for node in nodes)
+    if plan is None and nodes and all(node["status"] == "unknown" and node["outcome"] for node in nodes):
+        return f"The state of {_some(nodes)} is unknown{_because(nodes[0]['reason'])}"
+    untouched = not any(node["status"] in ("done", "unknown") or status.was_changed(node) for node in nodes)
     if plan is None and untouched:
         return "No plan could be made, so nothing was changed" + _because(_worst_reason(nodes))
     if plan is not None and plan["verdict"] == "refused" and untouched:

@@ -12,10 +12,19 @@ fleet_wave_limit: 10
 fleet_pause_after: 0
 fleet_plan: ""
 fleet_plan_only: false
-fleet_report_dir: "{{ lookup('ansible.builtin.env', 'PWD') }}/fleet-report"
+fleet_report_dir: "{{ '.' | realpath }}/fleet-report"
 fleet_cache_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/dbfleet"
 fleet_state_dir: /var/lib/dbfleet
 fleet_verify_level: points
 fleet_swap_timeout: 3600
 fleet_reconnect_timeout: 300
 fleet_break_lock: false
+fleet_cluster_members: []
+fleet_slice: ""
+fleet_soak_time: 0
+fleet_deadline: ""
+fleet_hook_before_node: ""
+fleet_hook_after_node: ""
+fleet_hook_on_failure: ""
+fleet_hook_always: ""
+fleet_report_sources: []

@@ -66,7 +66,7 @@ argument_specs:
         type: int
         default: 0
       fleet_plan:
-        description: Path of a plan.json saved by an earlier run. The run is refused if reality no longer matches it.
+        description: Path of a saved plan.json, or V(artifact) for the plan job's artifact. The run is refused if the fleet no longer matches that plan.
         type: str
         default: ""
       fleet_plan_only:
@@ -102,6 +102,51 @@ argument_specs:
         description: Take a node's lock from a run of another controller that gave no sign of its end. Only when that run is dead for sure.
         type: bool
         default: false
+      fleet_cluster_members:
+        description: Host names of all members of the node's cluster. Needed only if a job's inventory lacks some of them, as with AWX job slicing.
+        type: list
+        elements: str
+        default: []
+      fleet_slice:
+        description: C(K/N) runs the Kth of N parts of the fleet. Each part holds whole clusters.
+        type: str
+        default: ""
+      fleet_soak_time:
+        description: Time to wait between the waves of an upgrade, in seconds or as C(90s), C(10m), C(2h).
+        type: raw
+        default: 0
+      fleet_deadline:
+        description: No wave of an upgrade starts after this ISO 8601 date and time, or after this duration (C(90m)) from the start of the run.
+        type: raw
+        default: ""
+      fleet_hook_before_node:
+        description: Task file to run before a node is changed. If it fails, the node is not changed.
+        type: str
+        default: ""
+      fleet_hook_after_node:
+        description: Task file to run after a node is verified. A failure counts as a failed verification.
+        type: str
+        default: ""
+      fleet_hook_on_failure:
+        description: Task file to run when a node has failed, after any automatic rollback.
+        type: str
+        default: ""
+      fleet_hook_always:
+        description: Task file to run last for each node that was started, whatever the result.
+        type: str
+        default: ""
+  start:
+    short_description: Select the hosts, validate the settings and read the packages
+    description:
+      - Runs once, on the controller. Sets C(fleet_input_error) on C(localhost) instead of failing.
+    author: dbfleet contributors
+    options: *options
+  waves:
+    short_description: Change the queued nodes, wave by wave
+    description:
+      - Needs the linear strategy, and a play that lists its hosts in the order of C(fleet_queue).
+    author: dbfleet contributors
+    options: *options
   ask:
     short_description: Read the packages that the run is asked to install (on the controller)
     description:
@@ -234,6 +279,11 @@ argument_specs:
       - Reads report.json in O(fleet_report_dir) and writes report.html, report.md and junit.xml beside it.
     options:
       fleet_report_dir: *report_dir
+      fleet_report_sources:
+        description: Reports to merge, as files, directories or glob patterns. By default, the C(fleet_artifact_*) variables are merged if there are any.
+        type: list
+        elements: str
+        default: []
   package:
     author: dbfleet contributors
     short_description: Stage one package on a node (deprecated)

@@ -1,47 +1,49 @@
 ---
 - name: Detect and check
   block:
-    # What is the same for two names of one running machine, and for no two machines. A machine-id would not do, for copies of a virtual
-    # machine share it. Containers share the start of their host, and have roots of their own.
-    - name: Reach the node, and see which machine it is
+    # Cloned virtual machines share their machine-id, and containers share their host's boot id, so the root inode is added.
+    - name: Connect and identify the machine
       ansible.builtin.raw: >-
         echo "machine=$(cat /proc/sys/kernel/random/boot_id):$(stat -c %d:%i /)"; rpm -q --whatprovides rpm >/dev/null 2>&1 && echo packages=rpm;
-        test ! -e {{ (fleet_state_dir ~ '/lock') | quote }} || echo locked
+        test ! -e {{ (fleet_state_dir ~ '/lock') | quote }} || echo locked; test ! -e {{ (fleet_state_dir ~ '/hooks-pending') | quote }} || echo hooks-pending
       check_mode: false
       changed_when: false
       ignore_unreachable: true
       failed_when: false
       register: __fleet_reached
 
-    - name: Note which machine it is and which of the packages are for it, or why it cannot be looked at
+    - name: Select the node's packages, hooks and peers
       ansible.builtin.set_fact:
         fleet_machine: "{{ __fleet_reached | dbfleet.upgrade.fleet('machine') }}"
         fleet_packages: "{{ hostvars['localhost'].fleet_packages_read.results | dbfleet.upgrade.fleet('packages_of', fleet_wish, __fleet_told) }}"
+        fleet_peers: "{{ __fleet_start.peers.get(inventory_hostname, []) }}"
+        fleet_hook_files: "{{ __fleet_start.hooks.get(inventory_hostname, {}) }}"
+        fleet_hooks_pending: "{{ 'hooks-pending' in __fleet_told and inventory_hostname in __fleet_start.hooks }}"
         fleet_unreachable: "{{ '' if 'machine=' in __fleet_told else __fleet_reached | dbfleet.upgrade.fleet('reason') }}"
       vars:
         __fleet_told: "{{ __fleet_reached.stdout | default('') }}"
 
-    - name: Leave a node alone that cannot be looked at, or has another run at work
-      ansible.builtin.include_tasks: away.yml
+    - name: Skip a node that is unreachable or locked by another run
+      ansible.builtin.include_tasks: unavailable.yml
       when: fleet_unreachable | length > 0 or 'locked' in __fleet_reached.stdout
 
-    - name: Begin
+    - name: Record the start of the preflight checks
       dbfleet.upgrade.node_journal:
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: preflight
         state: started
         write: false
 
-    - name: Find out what runs here
+    - name: Identify the product
       ansible.builtin.include_tasks: identify.yml
       when: fleet_path == 'auto'
 
-    - name: Detect
+    - name: Detect the installation
       ansible.builtin.include_role:
         name: dbfleet.upgrade.{{ fleet_role }}
         tasks_from: detect
 
-    - name: Check
+    - name: Run the path's checks
       ansible.builtin.include_role:
         name: dbfleet.upgrade.{{ fleet_role }}
         tasks_from: preflight
@@ -52,21 +54,25 @@
         src: "{{ fleet_state_dir }}/cleanup.json"
       register: fleet_cleanup_record
       failed_when: false
-      when: hostvars['localhost'].fleet_run.direction == 'rollback'
+      when: __fleet_run.direction == 'rollback'
 
     - name: Report configuration files that a package update would overwrite
       ansible.builtin.set_fact:
         fleet_findings: "{{ fleet_findings + fleet_unprotected_conffiles | dbfleet.upgrade.fleet('of_conffiles') }}"
       when: fleet_unprotected_conffiles | length > 0
 
+    - name: Check the hooks and the peers
+      ansible.builtin.include_tasks: check_hooks_and_peers.yml
+      when: fleet_hook_files | length > 0 or fleet_peers | length > 0
+
   rescue:
-    - name: Note what could not be looked at
+    - name: Report the check that could not run
       ansible.builtin.set_fact:
         fleet_findings: "{{ fleet_findings + [ansible_failed_result | dbfleet.upgrade.fleet('unseen', ansible_failed_task.name)] }}"
 
 - name: Show the result of the checks
   dbfleet.upgrade.node_journal:
-    run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+    run_id: "{{ __fleet_run.id }}"
     phase: preflight
     state: "{{ 'failed' if 'error' in fleet_findings | map(attribute='severity') else 'ok' }}"
     detail: "{{ fleet_node | dbfleet.upgrade.fleet('detected', fleet_findings) }}"

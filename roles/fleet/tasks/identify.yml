@@ -10,7 +10,7 @@
 
 - name: Choose the role
   ansible.builtin.set_fact:
-    fleet_role: "{{ __fleet_identified | dbfleet.upgrade.fleet('role_of', fleet_products, hostvars['localhost'].fleet_run.direction, group_names) }}"
+    fleet_role: "{{ __fleet_identified | dbfleet.upgrade.fleet('role_of', fleet_products, __fleet_run.direction, group_names) }}"
 
 - name: Refuse a host on which no known product is installed
   ansible.builtin.fail:

@@ -1,23 +1,23 @@
 ---
-# Where a person has to do something first (fleet_waiting), what comes after it is for the next run.
-- name: Do the phase
+# Once a phase waits for the user (fleet_waiting), the remaining phases are left to the next run.
+- name: Run one phase
   when: fleet_waiting | length == 0
   block:
-    - name: Enter it
+    - name: Enter the phase
       ansible.builtin.set_fact:
         fleet_phase_entered: "{{ fleet_phase }}"
 
-    # In one call: each costs a process on the node, in the middle of its upgrade.
-    - name: Write into the journal how the phase before ended, and that this one begins
+    # One call for both events, because each call starts a process on the node.
+    - name: Record the end of the previous phase and the start of this one
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: "{{ fleet_phase }}"
         state: started
         detail: "{{ fleet_plan_node.from }} to {{ fleet_plan_node.to }}"
         former: "{{ {'phase': ansible_loop.previtem, 'detail': fleet_phase_detail} if ansible_loop.previtem is defined else omit }}"
 
-    - name: Do what belongs to it
+    - name: Run the phase {{ fleet_phase }}
       ansible.builtin.include_role:
         name: dbfleet.upgrade.{{ fleet_role }}
         tasks_from: "{{ fleet_phase }}"

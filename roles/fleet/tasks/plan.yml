@@ -1,28 +1,33 @@
 ---
 - name: Plan
   dbfleet.upgrade.fleet_plan:
-    nodes: "{{ fleet_asked_hosts | dbfleet.upgrade.fleet('plan_nodes', hostvars) }}"
+    nodes: "{{ __fleet_start.hosts | dbfleet.upgrade.fleet('plan_nodes', hostvars) }}"
     options:
-      direction: "{{ fleet_run.direction }}"
+      direction: "{{ __fleet_run.direction }}"
       path: "{{ (fleet_path == 'auto') | ternary(none, fleet_path) }}"
-      canary: "{{ fleet_settings.canary | int }}"
-      wave_limit: "{{ fleet_settings.wave_limit | int }}"
-      pause_after: "{{ fleet_settings.pause_after | int }}"
-    saved: "{{ fleet_settings.plan or omit }}"
-    dest: "{{ fleet_settings.report_dir }}/plan.json"
-  register: fleet_planning
+      canary: "{{ __fleet_settings.canary | int }}"
+      wave_limit: "{{ __fleet_settings.wave_limit | int }}"
+      pause_after: "{{ __fleet_settings.pause_after | int }}"
+      soak_time: "{{ __fleet_settings.soak_time | int }}"
+      deadline: "{{ __fleet_settings.deadline | int }}"
+    saved: "{{ omit if __fleet_settings.plan == 'artifact' else __fleet_settings.plan or omit }}"
+    artifact: "{{ lookup('ansible.builtin.vars', __fleet_start.job, default={}) if __fleet_settings.plan == 'artifact' else omit }}"
+    dest: "{{ __fleet_settings.report_dir }}/plan.json"
+  register: __fleet_planning
+  failed_when: false
+  run_once: true
 
-- name: Refuse
-  ansible.builtin.include_tasks: refuse.yml
-  when: fleet_planning.verdict == 'refused'
-  vars:
-    fleet_refused:
-      plan: "{{ fleet_planning.plan }}"
-      nodes: "{{ fleet_asked_hosts | dbfleet.upgrade.fleet('report_nodes', hostvars, fleet_planning.plan) }}"
-
-- name: Name the nodes of this run
+- name: Share the plan with all nodes
   ansible.builtin.set_fact:
-    fleet_planned: "{{ fleet_planning.plan | dbfleet.upgrade.fleet('planned', hostvars) }}"
-  when:
-    - not ansible_check_mode
-    - not fleet_settings.plan_only | bool
+    fleet_planning: "{{ __fleet_planning if 'plan' in __fleet_planning
+      else {'verdict': 'refused', 'plan': __fleet_planning | dbfleet.upgrade.fleet('reason') | dbfleet.upgrade.fleet('refusal', __fleet_run.direction)} }}"
+    fleet_planned: "{{ [] if ansible_check_mode or __fleet_settings.plan_only | bool or __fleet_planning.verdict | default('refused') == 'refused'
+      else __fleet_planning.plan | dbfleet.upgrade.fleet('planned', hostvars) }}"
+  run_once: true
+  delegate_to: localhost
+  delegate_facts: true
+
+- name: Report a refused plan
+  ansible.builtin.include_tasks: report.yml
+  when: hostvars['localhost'].fleet_planning.verdict == 'refused'
+  run_once: true

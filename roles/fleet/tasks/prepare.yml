@@ -11,9 +11,9 @@
 - name: Stage packages and configuration
   when: fleet_plan_node.state == 'upgrade'
   block:
-    - name: Begin
+    - name: Record the start of staging
       dbfleet.upgrade.node_journal:
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: stage
         state: started
         write: false
@@ -23,11 +23,11 @@
         name: dbfleet.upgrade.{{ fleet_role }}
         tasks_from: stage
         rolespec_validate: false
-      when: hostvars['localhost'].fleet_run.direction == 'upgrade'
+      when: __fleet_run.direction == 'upgrade'
 
     - name: Show that the node is ready
       dbfleet.upgrade.node_journal:
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: stage
         state: ok
         detail: "{{ fleet_staged_detail }}"

@@ -1,6 +1,7 @@
 ---
-- name: Give the lock back
+- name: Release the lock
   dbfleet.upgrade.node_lock:
     state_dir: "{{ fleet_state_dir }}"
-    run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+    run_id: "{{ __fleet_run.id }}"
     state: free
+  ignore_unreachable: true

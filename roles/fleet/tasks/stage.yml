@@ -1,12 +1,13 @@
 ---
-- name: Make ready
-  vars:
-    __fleet_run: "{{ hostvars['localhost'].fleet_run }}"
-    fleet_plan_node: "{{ hostvars['localhost'].fleet_planning.plan | dbfleet.upgrade.fleet('plan_node', inventory_hostname) }}"
+- name: Select the node's entry in the plan
+  ansible.builtin.set_fact:
+    fleet_plan_node: "{{ __fleet_plan | dbfleet.upgrade.fleet('plan_node', inventory_hostname) }}"
+
+- name: Prepare the node
   block:
     - name: Lock the node, and stage packages and configuration
       ansible.builtin.include_tasks: prepare.yml
-      when: fleet_plan_node.state == 'upgrade' or fleet_kept.locked
+      when: fleet_plan_node.state == 'upgrade' or fleet_kept.locked or fleet_hooks_pending
 
     - name: Verify a node that has nothing to do
       ansible.builtin.include_role:
@@ -15,13 +16,19 @@
         rolespec_validate: false
       when: fleet_plan_node.state == 'nothing'
 
-    - name: Note that the node is ready, and perhaps that there was nothing to do
+    - name: Record that the node is ready
       ansible.builtin.set_fact:
         fleet_ready: true
         fleet_outcome: "{{ (fleet_plan_node | dbfleet.upgrade.fleet('nothing_to_do')) if fleet_plan_node.state == 'nothing' else {} }}"
 
+    - name: Repeat the hooks that an earlier run did not finish
+      ansible.builtin.include_tasks: hooks_final.yml
+      when: fleet_hooks_pending and fleet_plan_node.state == 'nothing'
+      vars:
+        __fleet_after_due: true
+
   rescue:
-    - name: Note why the node is not ready
+    - name: Record why the node is not ready
       ansible.builtin.set_fact:
         fleet_outcome:
           status: refused

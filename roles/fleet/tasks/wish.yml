@@ -1,12 +1,6 @@
 ---
-- name: Refuse a limit
-  ansible.builtin.fail:
-    msg: "Nothing was changed. {{ fleet_limit_refusal }}"
-  when: ansible_limit | default('', true) | length > 0
-  run_once: true
-
-# A playbook that imports several of the collection's runs them in one process: what an earlier one found is no evidence.
-- name: Note what is wanted of the node and of the run, and that nothing is known yet
+# A playbook may import several runs, so nothing that an earlier run found may survive.
+- name: Collect the settings and reset the results
   ansible.builtin.set_fact:
     fleet_wish:
       target_version: "{{ fleet_target_version }}"
@@ -14,7 +8,16 @@
       rollback_package: "{{ fleet_rollback_package }}"
       joins: "{{ influxdb_to_enterprise_method | default('') == 'join' }}"
       accept: "{{ fleet_accept }}"
+      cluster_members: "{{ fleet_cluster_members }}"
+      hooks:
+        before_node: "{{ fleet_hook_before_node }}"
+        after_node: "{{ fleet_hook_after_node }}"
+        on_failure: "{{ fleet_hook_on_failure }}"
+        always: "{{ fleet_hook_always }}"
       run:
+        soak_time: "{{ fleet_soak_time }}"
+        deadline: "{{ fleet_deadline }}"
+        slice: "{{ fleet_slice }}"
         canary: "{{ fleet_canary }}"
         wave_limit: "{{ fleet_wave_limit }}"
         pause_after: "{{ fleet_pause_after }}"
@@ -32,6 +35,12 @@
     fleet_machine: ""
     fleet_unreachable: ""
     fleet_lock: {}
+    fleet_plan_node: {}
+    fleet_cleanup_record: {}
+    fleet_peers: []
+    fleet_hook_files: {}
+    fleet_hooks_pending: false
+    fleet_hooks_failed: []
     fleet_ready: false
     fleet_entered: false
     fleet_steps: []

@@ -28,7 +28,11 @@ fleet_products:
     role: cloudant_lb
     product: {package: haproxy, program: haproxy, service: haproxy}
 
-fleet_limit_refusal: >-
-  The run was limited with --limit, which takes away its plays on the controller and the places of its waves as well.
-  Expected: all hosts of the inventory, with fleet_hosts to choose those of this run.
-  What to do: run it with -e "fleet_hosts='{{ ansible_limit }}'" instead of --limit.
+# The state of a run is kept in the facts of localhost, whether or not localhost is in the play.
+__fleet_skipped: The start of the run was skipped. Run the whole playbook, without --start-at-task.
+__fleet_run: "{{ hostvars['localhost'].fleet_run | mandatory(__fleet_skipped) }}"
+__fleet_start: "{{ hostvars['localhost'].fleet_start | mandatory(__fleet_skipped) }}"
+__fleet_settings: "{{ hostvars['localhost'].fleet_settings | mandatory(__fleet_skipped) }}"
+__fleet_plan: "{{ hostvars['localhost'].fleet_planning.plan | mandatory(__fleet_skipped) }}"
+
+__fleet_peer_findings: "{{ __fleet_peer_locks.results | dbfleet.upgrade.fleet('peer_findings', __fleet_peer_states.results, __fleet_run.direction) }}"

@@ -1,28 +1,27 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Record the run's hosts and settings
-  ansible.builtin.set_fact:
-    fleet_run:
-      id: "{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ 99999 | random }}"
-      direction: upgrade
-    fleet_asked_hosts: "{{ influxdb_rehearse_hosts }}"
-    fleet_settings: "{{ influxdb_rehearse_hosts | dbfleet.upgrade.fleet('settings', hostvars) }}"
+- name: Validate the settings and read the packages
+  ansible.builtin.import_role:
+    name: dbfleet.upgrade.fleet
+    tasks_from: start
+    rolespec_validate: false
+  vars:
+    fleet_path: influxdb
+    fleet_group: "{{ influxdb_rehearse_hosts | join(',') or 'influxdb' }}"
 
 - name: Remove the result of an earlier rehearsal
   ansible.builtin.file:
-    path: "{{ fleet_settings.report_dir }}/rehearsal.json"
+    path: "{{ hostvars['localhost'].fleet_settings.report_dir }}/rehearsal.json"
     state: absent
-  when: not (ansible_check_mode or fleet_settings.plan_only | bool)
+  when: not (ansible_check_mode or hostvars['localhost'].fleet_settings.plan_only | bool)
+  run_once: true
+  delegate_to: localhost
   vars:
     ansible_become: false
 
-- name: Read the package
-  dbfleet.upgrade.fleet_package:
-    package: "{{ item.package }}"
-    cache_dir: "{{ fleet_settings.cache_dir }}"
-    expect_version: "{{ item.version }}"
-  loop: "{{ fleet_asked_hosts | dbfleet.upgrade.fleet('packages', hostvars, 'influxdb') }}"
-  loop_control:
-    label: "{{ item.version or 'rollback' }}"
-  register: fleet_packages_read
+- name: Refuse invalid input
+  ansible.builtin.fail:
+    msg: "{{ hostvars['localhost'].fleet_input_error }}"
+  when: hostvars['localhost'].fleet_input_error | length > 0
+  run_once: true

@@ -72,7 +72,7 @@ def test_what_matters_is_shown_and_the_users_own_plays_as_ever(tmp_path: Path, t
     said = run(tmp_path, PLAYBOOK, terminal=terminal)
     assert "TASK [A task of the user] ***" in said and '"msg": "hello"' in said and "PLAY RECAP" in said
     assert said.count("TASK [") == 1
-    assert "localhost         failed: Read the package\n  " in said
+    assert said.count("fleet_package is not set") == 1
     assert said.count(SENTENCE) == 1
 
 

@@ -9,7 +9,15 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _engine
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import (
+    detection,
+    errors,
+    inventory,
+    packages,
+    results,
+    settings,
+    waves,
+)
 
 PLAN: dict[str, Any] = {
     "nodes": [
@@ -39,8 +47,8 @@ def test_members_are_the_hosts_with_the_same_cluster_and_the_host_itself_is_firs
         "db3": {"fleet_cluster": "b"},
         "db4": {},
     }
-    assert _engine.members("db2", hostvars, list(hostvars)) == ["db2", "db1"]
-    assert _engine.members("db4", hostvars, list(hostvars)) == ["db4"]
+    assert inventory.members("db2", hostvars, list(hostvars)) == ["db2", "db1"]
+    assert inventory.members("db4", hostvars, list(hostvars)) == ["db4"]
 
 
 @pytest.mark.parametrize(
@@ -67,7 +75,7 @@ def test_members_are_the_hosts_with_the_same_cluster_and_the_host_itself_is_firs
     ],
 )
 def test_reason_is_the_sentence_that_matters(result: dict[str, Any], expected: str) -> None:
-    assert _engine.reason(result) == expected
+    assert errors.reason(result) == expected
 
 
 def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
@@ -77,22 +85,22 @@ def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
 
 
 def test_a_node_that_could_not_be_looked_at_has_a_finding() -> None:
-    locked = _engine.unseen({"reason": "lock-held", "msg": "The node is locked."}, "Lock the node")
+    locked = errors.unseen({"reason": "lock-held", "msg": "The node is locked."}, "Lock the node")
     assert (locked["id"], locked["severity"], locked["message"]) == ("lock-held", "error", "The node is locked.")
-    broken = _engine.unseen({"msg": "no space"}, "Look at the shards")
+    broken = errors.unseen({"msg": "no space"}, "Look at the shards")
     assert (broken["id"], broken["message"]) == ("detect-failed", "Look at the shards: no space.")
 
 
 def test_the_hosts_say_what_is_wanted_of_the_run() -> None:
     hostvars = {"a": wish({"canary": 1}), "b": wish({"canary": 1})}
-    assert _engine.settings(["a", "b"], hostvars) == {"canary": 1, "report_dir": "/r"}
+    assert settings.settings(["a", "b"], hostvars) == {"canary": 1, "report_dir": "/r"}
 
 
 @pytest.mark.parametrize(
     ("hostvars", "expected"),
     [
         ({}, "fleet_hosts matches no host"),
-        ({"a": wish(), "b": {}}, "What is wanted of b cannot be read"),
+        ({"a": wish(), "b": {}}, "The settings of b were not collected"),
         ({"a": wish({"canary": 1}), "b": wish({"canary": 2})}, "fleet_canary is 1 for a; 2 for b"),
         (
             {**{f"n{number}": wish() for number in range(5)}, "x": wish({"canary": 1})},
@@ -102,14 +110,14 @@ def test_the_hosts_say_what_is_wanted_of_the_run() -> None:
 )
 def test_hosts_that_want_different_runs_are_refused(hostvars: dict[str, dict[str, Any]], expected: str) -> None:
     with pytest.raises(FleetError) as caught:
-        _engine.settings(list(hostvars), hostvars)
+        settings.settings(list(hostvars), hostvars)
     assert expected in str(caught.value)
 
 
 def test_packages_are_read_once_each() -> None:
     one = wish()
     other = wish(package={"file": "y.deb"}, target_version="1.8.10", rollback_package={"file": "old.deb"})
-    assert _engine.packages(["a", "b", "c"], {"a": one, "b": one, "c": other}, "influxdb") == [
+    assert packages.packages(["a", "b", "c"], {"a": one, "b": one, "c": other}, "influxdb") == [
         {"package": {"file": "x.deb"}, "version": "1.4.3"},
         {"package": {"file": "y.deb"}, "version": "1.8.10"},
         {"package": {"file": "old.deb"}, "version": ""},
@@ -121,20 +129,20 @@ BOTH = {"deb": {"file": "x.deb"}, "rpm": {"file": "x.rpm"}}
 
 def test_each_node_gets_the_package_of_its_kind() -> None:
     hostvars = {"a": wish(package=BOTH, rollback_package={"file": "old.deb"})}
-    read = [{"item": one, "name": "influxdb"} for one in _engine.packages(["a"], hostvars, "influxdb")]
+    read = [{"item": one, "name": "influxdb"} for one in packages.packages(["a"], hostvars, "influxdb")]
     assert [one["item"]["package"]["file"] for one in read] == ["x.deb", "x.rpm", "old.deb"]
     for told, name in [("machine=1:2\n", "x.deb"), ("machine=1:2\npackages=rpm\nlocked\n", "x.rpm")]:
-        found = _engine.packages_of(read, hostvars["a"]["fleet_wish"], told)
+        found = packages.packages_of(read, hostvars["a"]["fleet_wish"], told)
         assert [found[which]["item"]["package"]["file"] for which in ("new", "old")] == [name, "old.deb"]
 
 
 def test_a_node_without_a_package_of_its_kind_is_named() -> None:
     hostvars = {"a": wish(package={"deb": {"file": "x.deb"}}, rollback_package={})}
-    read = [{"item": one} for one in _engine.packages(["a"], hostvars, "influxdb")]
+    read = [{"item": one} for one in packages.packages(["a"], hostvars, "influxdb")]
     with pytest.raises(FleetError, match="fleet_package has no rpm package"):
-        _engine.packages_of(read, hostvars["a"]["fleet_wish"], "machine=1:2\npackages=rpm\n")
+        packages.packages_of(read, hostvars["a"]["fleet_wish"], "machine=1:2\npackages=rpm\n")
     for some, told in [([], "machine=1:2\npackages=rpm\n"), (read, ""), (read, "This account is closed.\n")]:
-        assert _engine.packages_of(some, hostvars["a"]["fleet_wish"], told) == {"new": {}, "old": {}}
+        assert packages.packages_of(some, hostvars["a"]["fleet_wish"], told) == {"new": {}, "old": {}}
 
 
 def test_a_path_that_moves_data_needs_no_package_and_finds_its_target() -> None:
@@ -144,8 +152,8 @@ def test_a_path_that_moves_data_needs_no_package_and_finds_its_target() -> None:
             "fleet_node": {"target_version": "1.8.11-c1.2.0", "moved": True},
         }
     }
-    assert _engine.packages(["a"], hostvars, "influxdb_to_enterprise") == []
-    [node] = _engine.plan_nodes(["a"], hostvars)
+    assert packages.packages(["a"], hostvars, "influxdb_to_enterprise") == []
+    [node] = detection.plan_nodes(["a"], hostvars)
     assert (node["target_version"], node["moved"]) == ("1.8.11-c1.2.0", True)
 
 
@@ -153,14 +161,14 @@ def test_a_path_that_moves_data_needs_no_package_and_finds_its_target() -> None:
     ("path", "moves"), [("cloudant_to_new_cluster", True), ("cloudant_db", False), ("auto", False)]
 )
 def test_a_path_that_moves_data_asks_for_no_package(path: str, moves: bool) -> None:
-    assert _engine.moves(path) is moves
-    assert bool(_engine.packages(["a"], {"a": wish()}, path)) is not moves
+    assert packages.moves(path) is moves
+    assert bool(packages.packages(["a"], {"a": wish()}, path)) is not moves
 
 
 @pytest.mark.parametrize("missing", ["package", "target_version"])
 def test_a_host_that_does_not_say_what_it_wants_is_named(missing: str) -> None:
     with pytest.raises(FleetError, match=f"fleet_{missing} is not set for a1"):
-        _engine.packages(["a1"], {"a1": wish(**{missing: ""})}, "auto")
+        packages.packages(["a1"], {"a1": wish(**{missing: ""})}, "auto")
 
 
 def test_a_host_without_facts_counts_as_unreachable() -> None:
@@ -170,7 +178,7 @@ def test_a_host_without_facts_counts_as_unreachable() -> None:
         "lost": wish(),
         "broken": {**wish(), "fleet_findings": [{"id": "detect-failed"}]},
     }
-    nodes = {node["name"]: node for node in _engine.plan_nodes(list(hostvars), hostvars)}
+    nodes = {node["name"]: node for node in detection.plan_nodes(list(hostvars), hostvars)}
     assert {name: node["reachable"] for name, node in nodes.items()} == {
         "seen": True, "refused": False, "lost": False, "broken": True,
     }  # fmt: skip
@@ -184,7 +192,7 @@ def test_a_host_without_facts_counts_as_unreachable() -> None:
     [([], []), ("", []), (["one-way"], ["one-way"]), ("one-way, shards-b1", ["one-way", "shards-b1"])],
 )
 def test_what_a_node_accepts_may_come_from_the_command_line(accept: Any, expected: list[str]) -> None:
-    assert _engine.plan_nodes(["a"], {"a": wish(accept=accept)})[0]["accept"] == expected
+    assert detection.plan_nodes(["a"], {"a": wish(accept=accept)})[0]["accept"] == expected
 
 
 def test_the_planner_gets_what_is_wanted_of_a_node_and_what_can_be_undone() -> None:
@@ -195,25 +203,24 @@ def test_the_planner_gets_what_is_wanted_of_a_node_and_what_can_be_undone() -> N
         "fleet_node": {"product": "influxdb", "package": {"name": "influxdb"}},
         "fleet_kept": {"unfinished": None, "last": last, "locked": False},
     }
-    node = _engine.plan_nodes(["a"], {"a": facts})[0]
+    node = detection.plan_nodes(["a"], {"a": facts})[0]
     assert (node["target_version"], node["package"], node["role"]) == ("1.4", {"name": "influxdb"}, "influxdb")
     assert (node["unfinished"], node["last"]) == (None, last)
 
 
 def test_the_way_back_is_the_upgrade_turned_round() -> None:
     back = {"name": "a", "from": "1.4.3", "to": "1.3.9", "backup_id": "influxdb-1.3.9-1.4.3", "one_way": False}
-    assert _engine.to_undo(back) == {**back, "from": "1.3.9", "to": "1.4.3"}
+    assert waves.to_undo(back) == {**back, "from": "1.3.9", "to": "1.4.3"}
 
 
 def test_a_change_that_is_finished_is_not_turned_round() -> None:
     forth = {"name": "a", "from": "1.0.0.5", "to": "1.1.0", "backup_id": "x", "one_way": True}
-    assert _engine.to_undo(forth) == forth
+    assert waves.to_undo(forth) == forth
 
 
-def test_the_queue_holds_a_place_before_each_wave() -> None:
-    assert _engine.queue(PLAN) == ["wave-1", "a1", "b1", "wave-2", "a2"]
-    assert _engine.batch_sizes(PLAN) == [3, 2]
-    assert _engine.wave_places(PLAN)[0]["announcement"] == "Wave 1 of 2: a1, b1"
+def test_the_queue_lists_the_waves_in_order() -> None:
+    assert waves.queue(PLAN) == ["a1", "b1", "a2"]
+    assert waves.batch_sizes(PLAN) == [2, 1]
 
 
 @pytest.mark.parametrize(
@@ -221,10 +228,10 @@ def test_the_queue_holds_a_place_before_each_wave() -> None:
 )
 def test_nodes_of_this_run_are_those_to_upgrade_verify_or_unlock(verified: bool, locked: bool, left: bool) -> None:
     facts = {"fleet_node": {"verified": verified}, "fleet_kept": {"locked": locked}}
-    assert _engine.planned(PLAN, dict.fromkeys(["a1", "a2", "b1", "c1"], facts)) == ["a1", "a2", "b1", *["c1"] * left]
-    outcome = _engine.report_nodes(["c1"], {"c1": facts}, PLAN)[0].get("outcome", {})
+    assert waves.planned(PLAN, dict.fromkeys(["a1", "a2", "b1", "c1"], facts)) == ["a1", "a2", "b1", *["c1"] * left]
+    outcome = results.report_nodes(["c1"], {"c1": facts}, PLAN)[0].get("outcome", {})
     assert outcome.get("status") == (None if left else "nothing")
-    assert _engine.plan_node(PLAN, "a2")["after"] == ["a1"]
+    assert waves.plan_node(PLAN, "a2")["after"] == ["a1"]
 
 
 def at_once(name: str, cluster: str, wave: int | None = 1, state: str = "upgrade") -> dict[str, Any]:
@@ -237,13 +244,13 @@ def at_once(name: str, cluster: str, wave: int | None = 1, state: str = "upgrade
 )
 def test_the_nodes_of_a_cluster_that_change_at_once_agree_on_the_first(name: str, expected: list[str]) -> None:
     nodes = [at_once("db2", "a"), at_once("db9", "b"), at_once("db1", "a"), at_once("db3", "a", None, "nothing")]
-    assert _engine.turn({"nodes": [*nodes, at_once("db4", "a", 2)]}, name) == expected
+    assert waves.turn({"nodes": [*nodes, at_once("db4", "a", 2)]}, name) == expected
 
 
 def test_who_is_behind_is_named() -> None:
     hostvars = {"db1": {"fleet_steps": ["backed up", "stopped"]}, "db2": {"fleet_steps": ["backed up"]}}
-    assert _engine.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
-    assert _engine.behind(["db1", "db2"], hostvars, "backed up") == []
+    assert waves.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
+    assert waves.behind(["db1", "db2"], hostvars, "backed up") == []
 
 
 @pytest.mark.parametrize(
@@ -256,16 +263,14 @@ def test_only_positive_evidence_lets_the_next_node_start(status: str | None, hol
         if status
         else {}
     )
-    outcome = _engine.held({"after": ["a1"]}, {"a1": facts})
+    outcome = waves.held({"after": ["a1"]}, {"a1": facts})
     assert outcome.get("status") == ("held" if holds else None)
-    assert ("because a1 did not prove itself done" in outcome.get("reason", "")) == holds
+    assert ("because a1 did not finish successfully" in outcome.get("reason", "")) == holds
 
 
-def test_hosts_without_a_fact_are_told() -> None:
-    assert _engine.without(["a", "b", "c"], {"a": {"ready": True}, "b": {"ready": False}, "c": {}}, "ready") == [
-        "b",
-        "c",
-    ]
+def test_a_host_is_ready_only_with_positive_evidence() -> None:
+    facts = {"a": {"fleet_ready": True}, "b": {"fleet_ready": True, "fleet_hooks_failed": ["always"]}, "c": {}}
+    assert waves.not_ready(list(facts), facts) == ["b", "c"]
 
 
 def test_a_lock_counts_where_it_was_had() -> None:
@@ -275,12 +280,12 @@ def test_a_lock_counts_where_it_was_had() -> None:
         "c": {"fleet_lock": {}},
         "d": {},
     }
-    assert _engine.locked(list(locks), locks) == ["a"]
+    assert waves.locked(list(locks), locks) == ["a"]
 
 
 def test_a_node_whose_upgrade_began_and_has_no_outcome_was_lost() -> None:
     facts = {"fleet_entered": True, "fleet_phase_entered": "upgrade", "fleet_outcome": {}}
-    outcome = _engine.report_nodes(["a1"], {"a1": facts}, PLAN)[0]["outcome"]
+    outcome = results.report_nodes(["a1"], {"a1": facts}, PLAN)[0]["outcome"]
     assert (outcome["status"], outcome["phase"]) == ("unreachable", "upgrade")
 
 
@@ -293,7 +298,7 @@ def test_the_report_gets_what_is_known_and_nothing_else() -> None:
         },
         "a2": {},
     }
-    nodes = _engine.report_nodes(["a1", "a2"], hostvars, PLAN)
+    nodes = results.report_nodes(["a1", "a2"], hostvars, PLAN)
     assert nodes == [
         {
             "name": "a1",
@@ -320,14 +325,14 @@ def test_the_report_gets_what_is_known_and_nothing_else() -> None:
     ],
 )
 def test_a_machine_is_known_whatever_its_name(told: str | None, machine: str) -> None:
-    assert _engine.machine({"stdout": told} if told else {"unreachable": True}) == machine
+    assert detection.machine({"stdout": told} if told else {"unreachable": True}) == machine
 
 
 def test_detection_is_told_in_a_line() -> None:
     node = {"product": "influxdb", "version": "1.3.9"}
-    assert _engine.detected(node, []) == "influxdb 1.3.9"
+    assert detection.detected(node, []) == "influxdb 1.3.9"
     grave = [{"id": "shards-b1", "severity": "error"}, {"id": "config-max-row-limit", "severity": "info"}]
-    assert _engine.detected(node, grave) == "influxdb 1.3.9: shards-b1"
+    assert detection.detected(node, grave) == "influxdb 1.3.9: shards-b1"
 
 
 def identified(*installed: str, lock: dict[str, Any] | None = None, **left: Any) -> str:
@@ -335,7 +340,7 @@ def identified(*installed: str, lock: dict[str, Any] | None = None, **left: Any)
     roles = ("cloudant_db", "cloudant_lb")
     first, other = ({"package": {"installed": role in installed}} for role in roles)
     seen = {"node": {**first, "state": {"lock": lock, **left}}, "others": [other]}
-    return _engine.role_of(seen, [{"role": role} for role in roles])
+    return detection.role_of(seen, [{"role": role} for role in roles])
 
 
 @pytest.mark.parametrize(
@@ -346,7 +351,7 @@ def test_the_role_of_a_node_goes_by_its_release(version: str, role: str) -> None
     package = {"installed": True, "upstream": version}
     seen = {"node": {"state": {"lock": None}, "package": package}, "others": [{"package": package}]}
     products = [{"role": "influxdb_legacy", "before": "0.9.0"}, {"role": "influxdb"}]
-    assert _engine.role_of(seen, products) == role
+    assert detection.role_of(seen, products) == role
 
 
 def test_the_role_of_a_node_is_that_of_the_run_that_died_there_or_of_what_is_installed() -> None:
@@ -376,4 +381,4 @@ def test_the_role_of_a_node_is_that_of_the_change_that_was_cut_off_there(kind: s
 def test_role_of_a_server_that_joined_a_cluster(phase, direction, group, role):
     state = {"lock": None, "join": {"phase": phase, "finished": phase == "joined"}}
     seen = {"node": {"state": state, "package": {"installed": True}}, "others": []}
-    assert _engine.role_of(seen, [{"role": "influxdb_enterprise"}], direction, [group]) == role
+    assert detection.role_of(seen, [{"role": "influxdb_enterprise"}], direction, [group]) == role

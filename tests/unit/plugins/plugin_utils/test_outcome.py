@@ -12,7 +12,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _engine
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import results
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import (
     failure,
@@ -45,7 +45,7 @@ def host(record, status="done", accept=(), **facts):
 def report_of(facts, *others, direction="upgrade"):
     row = {"name": "a", "cluster": "c", "from": "1.8.10", "to": "1.12.4", "state": "upgrade", "snapshot_bytes": 3000}
     plan = {"verdict": "go", "direction": direction, "nodes": [row, *others]}
-    report = build({"id": "r"}, plan, _engine.report_nodes(["a"], {"a": facts}, plan))
+    report = build({"id": "r"}, plan, results.report_nodes(["a"], {"a": facts}, plan))
     jsonschema.validate(report, SCHEMA)
     assert load(json.dumps(report), "report.json") == report
     return report

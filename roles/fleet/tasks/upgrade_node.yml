@@ -1,7 +1,12 @@
 ---
+- name: Run the hooks before the change
+  ansible.builtin.include_tasks: hooks_before.yml
+  when: fleet_hook_files | length > 0
+
 - name: Upgrade the node
+  when: "'before_node' not in fleet_hooks_failed"
   block:
-    - name: Go through the phases
+    - name: Run the phases
       ansible.builtin.include_tasks: phase.yml
       loop: "{{ fleet_phases }}"
       loop_control:
@@ -16,12 +21,16 @@
     - name: Write the end of the last phase into the journal
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: "{{ fleet_phase_entered }}"
         state: ok
         detail: "{{ fleet_phase_detail }}"
 
-    - name: Note that the node is done and proved, or which person has to do what now
+    - name: Run the user's verification
+      ansible.builtin.include_tasks: hooks_verify.yml
+      when: __fleet_start.hooks | length > 0
+
+    - name: Record that the node is finished, or waits for the user
       ansible.builtin.set_fact:
         fleet_outcome:
           status: "{{ 'waiting' if fleet_waiting else 'done' }}"
@@ -30,31 +39,38 @@
           downtime: "{{ fleet_swap.downtime | default(none) }}"
 
   rescue:
-    - name: Note what failed
+    - name: Record the failure
       ansible.builtin.set_fact:
         fleet_failure: "{{ hostvars[inventory_hostname] | dbfleet.upgrade.fleet('failure', ansible_failed_result | dbfleet.upgrade.fleet('reason')) }}"
+        fleet_outcome: {}
 
     - name: Write the failure into the journal
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: "{{ fleet_failure.phase }}"
         state: failed
         detail: "{{ fleet_failure.reason }}"
 
-    # A node that stands where it is safe (fleet_standing) stays there. An incomplete comparison is no reason for a second restart.
-    - name: Go back
-      ansible.builtin.include_tasks: back.yml
+    # fleet_standing means that the node is safe as it is. An incomplete comparison is no reason for a second restart.
+    - name: Roll back the node
+      ansible.builtin.include_tasks: rollback_node.yml
       when:
         - fleet_failure.status == 'failed'
         - fleet_swap | length > 0
         - fleet_rollback == 'auto'
         - fleet_standing | length == 0
 
-    - name: Note that the node stays as it is
+    - name: Record that the node was not rolled back
       ansible.builtin.set_fact:
         fleet_outcome:
           status: "{{ fleet_failure.status }}"
           phase: "{{ fleet_failure.phase }}"
           reason: "{{ [fleet_failure.reason, fleet_standing] | select | join(' ') }}"
       when: fleet_outcome | length == 0
+
+- name: Run the remaining hooks
+  ansible.builtin.include_tasks: hooks_final.yml
+  when: fleet_hook_files | length > 0
+  vars:
+    __fleet_after_due: false

@@ -1,6 +1,6 @@
 ---
-# After an upgrade that failed (fleet_failure), or because the run is one that takes nodes back.
-- name: Put the old release back
+# Runs after a failed upgrade (fleet_failure), and in the rollback and recover playbooks.
+- name: Restore the old version
   block:
     # A one-way change is finished instead.
     - name: Select the version to serve, and set the comparison of the upgrade aside
@@ -9,10 +9,10 @@
         fleet_upgrade_fingerprint: "{{ fleet_fingerprint }}"
         fleet_fingerprint: {}
 
-    - name: Begin
+    - name: Record the start of the rollback
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: rollback
         state: started
         detail: "{{ fleet_plan_node.to }} back to {{ fleet_plan_node.from }}"
@@ -23,10 +23,10 @@
         tasks_from: rollback
         rolespec_validate: false
 
-    - name: End
+    - name: Record the end of the rollback
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: rollback
         state: "{{ 'failed' if __fleet_objection else 'ok' }}"
         detail: "{{ [fleet_serving ~ ' serves again', __fleet_objection] | select | join('. ') }}"
@@ -43,10 +43,10 @@
         fleet_outcome: "{{ hostvars[inventory_hostname]
           | dbfleet.upgrade.fleet('rollback_outcome', ansible_failed_result | dbfleet.upgrade.fleet('reason')) }}"
 
-    - name: Write the failure of the way back into the journal
+    - name: Write the failure of the rollback into the journal
       dbfleet.upgrade.node_journal:
         state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ hostvars['localhost'].fleet_run.id }}"
+        run_id: "{{ __fleet_run.id }}"
         phase: rollback
         state: failed
         detail: "{{ fleet_outcome.reason }}"

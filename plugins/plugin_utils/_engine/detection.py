@@ -1,0 +1,112 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turns what was detected on each node into the planner's input."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, cluster_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
+
+LOST = "the connection was lost while the node was inspected"
+
+_MACHINE = re.compile(r"machine=([0-9a-f-]{36}:\d+:\d+)")
+"""The boot id, and the device and inode of the root directory."""
+
+
+def machine(reached: Mapping[str, Any]) -> str:
+    """Return the machine's identity from the connection probe, whose output may start with a login banner; "" if unknown."""
+    found = _MACHINE.search(str(reached.get("stdout") or ""))
+    return found[1] if found else ""
+
+
+def plan_nodes(hosts: Sequence[str], hostvars: Facts) -> list[dict[str, Any]]:
+    """Return the nodes for the planner. A host without facts counts as unreachable."""
+    return [_plan_node(host, hostvars[host]) for host in hosts]
+
+
+def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
+    node = facts.get("fleet_node") or {}
+    kept = facts.get("fleet_kept") or {}
+    findings = list(facts.get("fleet_findings") or [])
+    seen = bool(node or findings)
+    return {
+        # A path that moves data finds the release in the cluster that it moves to.
+        "target_version": str(node.get("target_version") or facts["fleet_wish"]["target_version"]),
+        "accept": accepted_ids(facts["fleet_wish"]["accept"]),
+        "package": node.get("package"),
+        "hooks": configured(facts["fleet_wish"]),
+        "role": facts.get("fleet_role") or "",
+        "path": node.get("path") or "",
+        "unfinished": kept.get("unfinished"),
+        "last": kept.get("last"),
+        "rollback_removed": _rollback_removed(facts, node.get("version") or ""),
+        "snapshot_bytes": node.get("snapshot_bytes") or 0,
+        "moved": bool(node.get("moved")),
+        "name": host,
+        "machine": facts.get("fleet_machine") or "",
+        "cluster": str(node.get("cluster") or cluster_of(host, facts)),
+        "rank": int(node.get("rank") or 0),
+        "product": node.get("product") or "",
+        "version": node.get("version") or "",
+        "arch": node.get("arch") or "",
+        "package_manager": node.get("package_manager") or "",
+        "disk": {"state_dir_free": node.get("state_dir_free") or 0, "needed": node.get("disk_needed") or 0},
+        "findings": findings,
+        "reachable": seen,
+        "reason": "" if seen else str(facts.get("fleet_unreachable") or LOST),
+    }
+
+
+def _rollback_removed(facts: Mapping[str, Any], version: str) -> bool:
+    """Return whether the cleanup playbook removed the backup of the change that led to this version."""
+    removed = read_note(facts.get("fleet_cleanup_record") or {}).get("changes", ())
+    return any(change.count("-") == 2 and change.endswith(f"-{release_number(version)}") for change in removed)
+
+
+def role_of(
+    seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]], direction: str = "", groups: Sequence[str] = ()
+) -> str:
+    """Return the role of an interrupted change, which may have uninstalled its product, else of the first installed product."""
+    state = seen["node"]["state"]
+    lock = state["lock"] or {}
+    packages = [one["package"] for one in (seen["node"], *seen["others"])]
+    installed = [str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_one(one, package)]
+    joining = _role_of_join(state.get("join") or {}, direction, groups)
+    return str(lock.get("path") or _role_of_change(state) or joining or next(iter(installed), ""))
+
+
+def _role_of_change(state: Mapping[str, Any]) -> str:
+    """Return the role of an unfinished change, or "". A change is named PATH-FROM-TO."""
+    changes = [state.get("swap") or {}, state.get("installation") or {}]
+    begun = {str(one["id"]).partition("-")[0] for one in changes if one.get("id") and not is_over(one)}
+    return next((path.role for path in PATHS if path.id in begun), "")
+
+
+def _is_one(product: Mapping[str, Any], package: Mapping[str, Any]) -> bool:
+    """Return whether the package is installed, and older than the product's "before" version if it has one."""
+    end, found = parse(product.get("before") or ""), parse(package.get("upstream") or "")
+    return bool(package["installed"]) and (end is None or (found is not None and found.release < end.release))
+
+
+def detected(node: Mapping[str, Any], findings: Sequence[Mapping[str, Any]]) -> str:
+    """Return the product, version and blockers of a node as one line."""
+    what = f"{node.get('product', 'unknown')} {node.get('version') or '?'}"
+    grave = [str(finding["id"]) for finding in findings if finding["severity"] in ("error", "blocker")]
+    return f"{what}: {', '.join(grave)}" if grave else what
+
+
+def _role_of_join(join: Mapping[str, Any], direction: str, groups: Sequence[str]) -> str:
+    """A server that joined a cluster rolls back to InfluxDB OSS, unless the inventory now lists it as a cluster node."""
+    is_undone = join.get("phase") == "joined" and direction == "rollback" and "influxdb_enterprise" not in groups
+    return "influxdb_to_enterprise" if is_undone or (join and not join["finished"]) else ""

@@ -1,0 +1,44 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Extracts a readable error from the result of a failed task."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+_WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
+"""The prefixes that ansible-core 2.19 and later add to an error."""
+
+
+def reason(result: Mapping[str, Any]) -> str:
+    """Return the error of a failed task as one sentence."""
+    for item in result.get("results", ()):
+        if item.get("failed"):
+            return reason(item)
+    message = _WRAPPED.sub("", str(result.get("msg") or "").strip())
+    if message.startswith(("MODULE FAILURE", "non-zero return code")) or not message:
+        told = ("module_stderr", "stderr", "exception", "stdout")
+        errors = next((text for name in told if (text := str(result.get(name) or "").strip())), "")
+        message = errors.splitlines()[-1] if errors else message or "no reason was given"
+    return message if message.endswith((".", "!", "?")) else message + "."
+
+
+def hook_reason(result: Mapping[str, Any], hook: str, task: str, no_log: Any) -> str:
+    """Return the error of a user's task. Ansible does not apply no_log to the result that a rescue section receives."""
+    hidden = no_log or any(one.get("_ansible_no_log") for one in [result, *result.get("results", ())])
+    return f"The {hook} hook failed at '{task}': {'the output is hidden by no_log.' if hidden else reason(result)}"
+
+
+def unseen(result: Mapping[str, Any], task: str = "") -> dict[str, str]:
+    """Return the finding for a node that could not be inspected. The task is named if its result has no reason."""
+    told = result.get("reason")
+    return {
+        "id": str(told or "detect-failed"),
+        "severity": "error",
+        "message": reason(result) if told else f"{task}: {reason(result)}",
+        "remedy": "Fix this error and run again",
+    }

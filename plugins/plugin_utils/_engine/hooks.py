@@ -1,0 +1,62 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the user's hook files, and applies their results to a node's outcome."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ansible import context
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
+
+_SUCCESS = ("done", "nothing", "waiting")
+
+
+def hook_files(hosts: Sequence[str], hostvars: Facts) -> dict[str, dict[str, str]]:
+    """Return the absolute path of each hook, by host and hook name. Hosts without hooks are left out."""
+    # In an imported playbook, playbook_dir is the collection's directory.
+    playbooks = [Path(name).parent for name in context.CLIARGS.get("args") or ()]
+    found = {}
+    for host in hosts:
+        hooks = configured(requested(host, hostvars))
+        if hooks:
+            directories = [*playbooks, Path(), Path(hostvars[host].get("inventory_dir") or "")]
+            found[host] = {name: _find(name, file, directories) for name, file in hooks.items()}
+    return found
+
+
+def configured(wanted: Mapping[str, Any]) -> dict[str, str]:
+    """Return the hooks in a host's settings, as the user wrote them."""
+    return {name: str(file) for name, file in (wanted.get("hooks") or {}).items() if file}
+
+
+def _find(name: str, file: str, directories: Sequence[Path]) -> str:
+    candidates = dict.fromkeys((directory / Path(file).expanduser()).absolute() for directory in directories)
+    for candidate in candidates:
+        if candidate.is_file():
+            return str(candidate)
+    raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(map(str, candidates))}")
+
+
+def succeeded(outcome: Mapping[str, Any]) -> bool:
+    """Return whether an outcome is a success."""
+    return outcome.get("status") in _SUCCESS
+
+
+def after_hook_failure(outcome: Mapping[str, Any], hook: str, reason: str) -> dict[str, Any]:
+    """Return the outcome after a hook failed. An earlier failure keeps its status."""
+    if not outcome or succeeded(outcome):
+        return {**outcome, "status": "failed", "phase": hook, "reason": reason}
+    return {**outcome, "reason": f"{outcome.get('reason', '')} {reason}".strip()}
+
+
+def hooks_finished(outcome: Mapping[str, Any], failed: Sequence[str]) -> bool:
+    """Return whether the next run has no hook to repeat on this node."""
+    return "always" not in failed and (succeeded(outcome) or outcome["status"] == "rolled_back")

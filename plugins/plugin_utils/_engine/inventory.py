@@ -1,0 +1,49 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Groups inventory hosts into clusters, and clusters into slices."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+
+Facts = Mapping[str, Mapping[str, Any]]
+"""hostvars: the variables of each host, by name."""
+
+
+def cluster_of(name: str, facts: Mapping[str, Any]) -> str:
+    """Return a host's cluster. A host without fleet_cluster is a cluster of one."""
+    return str(facts.get("fleet_cluster") or name)
+
+
+def members(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
+    """Return the hosts in the same cluster as name, with name first."""
+    cluster = cluster_of(name, hostvars[name])
+    return [name, *(host for host in hosts if host != name and cluster_of(host, hostvars[host]) == cluster)]
+
+
+def clusters(hosts: Sequence[str], hostvars: Facts) -> dict[str, list[str]]:
+    """Return the hosts of each cluster."""
+    found: dict[str, list[str]] = {}
+    for host in hosts:
+        found.setdefault(cluster_of(host, hostvars[host]), []).append(host)
+    return found
+
+
+def in_slice(hosts: Sequence[str], hostvars: Facts, wanted: str) -> list[str]:
+    """Return the hosts of slice "K/N". Slices hold whole clusters, and do not depend on the inventory's order."""
+    match = re.fullmatch(r"([1-9]\d{0,3})/([1-9]\d{0,3})", wanted)
+    if not match or int(match[1]) > int(match[2]):
+        raise FleetError(f"fleet_slice is {wanted!r}", "the number of this slice and of all slices, such as 2/4")
+    found = clusters(hosts, hostvars)
+    if len(found) < int(match[2]):
+        raise FleetError(f"fleet_slice is {wanted}", f"no more slices than clusters ({len(found)})")
+    slices: list[set[str]] = [set() for _number in range(int(match[2]))]
+    for name in sorted(found, key=lambda cluster: (-len(found[cluster]), cluster)):
+        min(slices, key=len).update(found[name])
+    return [host for host in hosts if host in slices[int(match[1]) - 1]]

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Collects each node's results for the report."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import is_verified, nothing_to_do
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import comparison
+
+UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
+UNFINISHED = (
+    "The run has not reported a result. It is still running, was interrupted, or lost the connection to every host."
+)
+
+REPORTED = {
+    "outcome": "fleet_outcome",
+    "upgrade_fingerprint": "fleet_upgrade_fingerprint",
+    "backup": "fleet_backup",
+    "rollback_package": "fleet_rollback_staged",
+    "config": "fleet_config",
+    "swap": "fleet_swap",
+    "findings": "fleet_findings",
+}
+"""Key of the report's node, and the fact that holds it."""
+
+
+def report_nodes(hosts: Sequence[str], hostvars: Facts, plan: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """Return the nodes for the report, each with only the results that it has."""
+    in_plan = {node["name"]: node for node in plan.get("nodes", ())}
+    return [_report_node(host, hostvars[host], in_plan.get(host, {})) for host in hosts]
+
+
+def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
+    """Return the nodes for the report that stands until the run writes its own."""
+    return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
+
+
+def _report_node(host: str, facts: Mapping[str, Any], entry: Mapping[str, Any]) -> dict[str, Any]:
+    node: dict[str, Any] = {"name": host}
+    node.update({key: entry[key] for key in ("cluster", "wave", "from", "to") if key in entry})
+    node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})
+    if facts.get("fleet_fingerprint"):
+        node["fingerprint"] = comparison(facts)
+    if facts.get("fleet_entered") and "outcome" not in node:
+        node["outcome"] = {
+            "status": "unreachable",
+            "phase": facts.get("fleet_phase_entered") or "gate",
+            "reason": UNREACHABLE,
+        }
+    if "outcome" not in node and entry.get("state") == "nothing" and is_verified(facts):
+        node["outcome"] = nothing_to_do(entry)
+    node["timeline"] = list((facts.get("ansible_facts") or {}).get("fleet_timeline") or [])
+    return node

@@ -1,0 +1,80 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads and validates the settings that apply to a whole run."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
+
+_UNITS = {"": 1, "s": 1, "m": 60, "h": 3600}
+_DURATION = re.compile(r"(\d{1,9}) ?([smh]?)")
+
+
+def settings(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
+    """Return the run's settings. Raises FleetError if there is no host, or if the hosts disagree."""
+    if not hosts:
+        raise FleetError(
+            "The run has no nodes: fleet_hosts matches no host of the inventory",
+            remedy="check the inventory (-i), fleet_hosts, fleet_slice and --limit",
+        )
+    by_host = {host: requested(host, hostvars)["run"] for host in hosts}
+    return {name: _agreed(name, {host: run[name] for host, run in by_host.items()}) for name in by_host[hosts[0]]}
+
+
+def requested(host: str, hostvars: Facts) -> Mapping[str, Any]:
+    """Return the settings that the first play collected for a host."""
+    collected: Mapping[str, Any] | None = hostvars[host].get("fleet_wish")
+    if not collected:
+        raise FleetError(
+            f"The settings of {host} were not collected",
+            remedy="fix the error shown above for this host, and run the whole playbook, without --start-at-task",
+        )
+    return collected
+
+
+def _agreed(name: str, told: Mapping[str, Any]) -> Any:
+    values: dict[str, list[str]] = {}
+    for host, value in told.items():
+        values.setdefault(repr(value), []).append(host)
+    if len(values) > 1:
+        found = "; ".join(f"{value} for {some(names, 3)}" for value, names in values.items())
+        raise FleetError(
+            f"fleet_{name} is {found}",
+            "one value for all hosts of a run",
+            f"set fleet_{name} where all of them see it, for example in group_vars/all or with -e",
+        )
+    return next(iter(told.values()))
+
+
+def soak_seconds(value: Any) -> int:
+    """Return fleet_soak_time in seconds."""
+    match = _DURATION.fullmatch(str(value or 0).strip())
+    if not match:
+        raise FleetError(f"fleet_soak_time is {str(value)!r}", "seconds, or a duration such as 90s, 10m or 2h")
+    return int(match[1]) * _UNITS[match[2]]
+
+
+def deadline_time(value: Any, now: float) -> int:
+    """Return fleet_deadline in seconds since 1970, or 0 for none. A bare number is refused: YAML reads 23:30 as 1410."""
+    text = str(value or "").strip()
+    if not text:
+        return 0
+    match = _DURATION.fullmatch(text)
+    if match and match[2]:
+        return int(now) + int(match[1]) * _UNITS[match[2]]
+    try:
+        moment = datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+    except (ValueError, OverflowError) as error:
+        expected = "a date and time such as 2030-01-31T04:00:00Z, or a duration such as 90m"
+        raise FleetError(f"fleet_deadline is {text!r}", expected) from error
+    if moment <= now:
+        raise FleetError(f"fleet_deadline ({text}) has passed", remedy="set a later deadline, or remove it")
+    return int(moment)

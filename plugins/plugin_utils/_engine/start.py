@@ -1,0 +1,72 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Selects the hosts of a run and validates its input before any node is contacted."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import hook_files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, in_slice
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.peers import outside_peers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import (
+    deadline_time,
+    settings,
+    soak_seconds,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import job_name
+
+
+def start(run: Mapping[str, Any], hostvars: Facts, selection: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the run's hosts, settings, packages, hooks and peers. Bad input is returned in "error", so that it reaches the report.
+
+    selection: matched (the hosts of the pattern), limit (the hosts that --limit leaves, or None), group (the playbook's whole group),
+    named (whether the user chose hosts), awx_sliced, and report_dir (used if the settings cannot be read).
+    """
+    allowed = set(selection["limit"] or selection["matched"])
+    found: dict[str, Any] = {
+        "hosts": [host for host in selection["matched"] if host in allowed],
+        "settings": {"report_dir": selection["report_dir"], "plan_only": False, "slice": ""},
+        "packages": [],
+        "error": "",
+    }
+    try:
+        _validate(found, run, hostvars, selection)
+    except FleetError as error:
+        found["error"] = str(error)
+    return {**found, "job": job_name(run["path"], run["direction"], found["hosts"])}
+
+
+def _validate(found: dict[str, Any], run: Mapping[str, Any], hostvars: Facts, selection: Mapping[str, Any]) -> None:
+    wanted = found["settings"] = settings(found["hosts"], hostvars)
+    if run["direction"] == "rollback" and not selection["named"]:
+        raise FleetError(
+            "No nodes were selected for the rollback",
+            remedy="use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node",
+        )
+    if wanted["slice"]:
+        own = set(in_slice(selection["matched"], hostvars, str(wanted["slice"])))
+        found["hosts"] = [host for host in found["hosts"] if host in own]
+    upgrades = run["direction"] == "upgrade"
+    wanted["soak_time"] = soak_seconds(wanted["soak_time"]) if upgrades else 0
+    wanted["deadline"] = deadline_time(wanted["deadline"], float(run["started"])) if upgrades else 0
+    found["hooks"] = hook_files(found["hosts"], hostvars)
+    found["peers"] = {} if run["direction"] == "recover" else outside_peers(found["hosts"], hostvars, selection)
+    found["packages"] = packages(found["hosts"], hostvars, run["path"]) if upgrades else []
+
+
+def refusal(why: str, direction: str) -> dict[str, Any]:
+    """Return the plan of a run that was refused before any node was contacted."""
+    return {
+        "direction": direction,
+        "nodes": [],
+        "waves": [],
+        "findings": [],
+        "verdict": "refused",
+        "verdict_reason": why,
+    }

@@ -1,0 +1,33 @@
+---
+# Two runs that lock at the same moment see each other. The later run gives up, and the earlier one waits for that.
+- name: Read the locks of the peers
+  dbfleet.upgrade.node_lock:
+    state_dir: "{{ hostvars[item.name].fleet_state_dir | default(fleet_state_dir) }}"
+    run_id: "{{ __fleet_run.id }}"
+    # A long backup does not renew the lock, so silence must not count as the end of another controller's run.
+    ttl: 1000000000
+    break_lock: "{{ fleet_break_lock | bool }}"
+  delegate_to: "{{ item.name }}"
+  loop: "{{ __fleet_peers }}"
+  register: __fleet_peer_locks
+  until: not fleet_entered or __fleet_peer_locks.held_by.run_id | default('') <= __fleet_run.id
+  retries: 24
+  delay: 5
+  check_mode: true
+  changed_when: false
+  failed_when: false
+  ignore_errors: true
+  ignore_unreachable: true
+
+- name: Read the state of the peers
+  dbfleet.upgrade.node_info:
+    package: "{{ fleet_products[0].product.package }}"
+    program: "{{ fleet_products[0].product.program }}"
+    service: "{{ fleet_products[0].product.service }}"
+    others: "{{ fleet_products[1:] | map(attribute='product') }}"
+    state_dir: "{{ hostvars[item.name].fleet_state_dir | default(fleet_state_dir) }}"
+  delegate_to: "{{ item.name }}"
+  loop: "{{ __fleet_peers }}"
+  register: __fleet_peer_states
+  failed_when: false
+  ignore_unreachable: true

@@ -1,0 +1,19 @@
+---
+- name: Run the hooks before the change
+  ansible.builtin.include_tasks: hooks_before.yml
+  when: fleet_hook_files | length > 0
+
+- name: Select the change to undo
+  ansible.builtin.set_fact:
+    fleet_plan_node: "{{ fleet_plan_node | dbfleet.upgrade.fleet('to_undo') }}"
+    fleet_phase_entered: rollback
+
+- name: Roll back the node
+  ansible.builtin.include_tasks: rollback_node.yml
+  when: fleet_outcome | length == 0
+
+- name: Run the remaining hooks
+  ansible.builtin.include_tasks: hooks_final.yml
+  when: fleet_hook_files | length > 0
+  vars:
+    __fleet_after_due: true

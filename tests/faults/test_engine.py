@@ -1,0 +1,162 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The engine under real Ansible, on simulated nodes: limits, waves, lost hosts, hooks and artifacts."""
+
+import json
+import re
+from functools import cache
+
+import pytest
+import simulated
+from conftest import CORE, TESTS, WORKER, Run
+
+installation = cache(lambda: simulated.install(CORE, WORKER))
+HOOKS = ("before_node", "after_node", "on_failure", "always")
+A, B = {"fleet_cluster": "a"}, {"fleet_cluster": "b"}
+
+
+class Simulation:
+    def __init__(self, directory, **hosts):
+        self.directory = directory
+        self.inventory = simulated.inventory(directory, hosts)
+
+    def run(self, *options, playbook="influxdb", reports="report", **extra):
+        (self.directory / "events").write_text("")
+        settings = {
+            "fleet_target_version": "1.4.3",
+            "fleet_package": {"repository": "influxdb"},
+            "fleet_report_dir": str(self.directory / reports),
+            **extra,
+        }
+        command = installation().command(playbook, self.inventory, settings, *options)
+        if playbook.endswith(".yml"):
+            command[1] = playbook
+        output = self.directory / "output.txt"
+        return Run(installation().start(command, output), output, self.directory / reports).wait()
+
+    @property
+    def events(self):
+        return (self.directory / "events").read_text().splitlines()
+
+    def hooks(self):
+        """Write hooks that log their name, and fail on the hosts whose variable `failing` names them."""
+        tasks = [
+            {"raw": "echo {{ fleet_hook }} {{ inventory_hostname }} >> {{ inventory_dir }}/events"},
+            {"name": "Smoke", "fail": {"msg": "s3cr3t"}, "when": "fleet_hook == failing | default('')", "no_log": True},
+        ]
+        (self.directory / "hook.yml").write_text(json.dumps(tasks))
+        return {f"fleet_hook_{name}": "hook.yml" for name in HOOKS}
+
+
+def statuses(run):
+    return {name: node["status"] for name, node in run.nodes.items()}
+
+
+@pytest.mark.sample
+@pytest.mark.smoke
+def test_waves_keep_their_order_under_a_limit_and_survive_a_lost_wave(tmp_path, monkeypatch):
+    monkeypatch.setenv("ANSIBLE_STRATEGY", "free")
+    monkeypatch.setenv("ANSIBLE_ANY_ERRORS_FATAL", "1")
+    fleet = Simulation(tmp_path, c1={}, a1={**A, "lost": True}, a2=A, b1=B, b2=B, out={})
+    run = fleet.run("--limit", "!out", fleet_wave_limit=1)
+    assert fleet.events == ["upgrade b1", "upgrade c1", "upgrade b2"], run.text
+    assert statuses(run) == {"a1": "unreachable", "a2": "held", "b1": "done", "b2": "done", "c1": "done"}
+    assert run.code != 0
+    assert [lock.parent.name for lock in tmp_path.glob("*/lock")] == ["a1"]
+
+
+def test_the_nodes_of_a_wave_run_in_parallel(tmp_path):
+    fleet = Simulation(tmp_path, a1={}, b1={})
+    meet = "cd {{ fleet_state_dir }}; touch here; timeout 60 sh -c 'until ls ../a1/here ../b1/here; do sleep 0.1; done'"
+    (tmp_path / "meet.yml").write_text(json.dumps([{"raw": meet}]))
+    run = fleet.run(fleet_hook_before_node="meet.yml")
+    assert run.code == 0, run.text
+
+
+@pytest.mark.parametrize(("options", "status"), [(("--limit", "a1"), "unknown"), ((), "unreachable")])
+def test_losing_every_host_replaces_a_successful_report(tmp_path, options, status):
+    fleet = Simulation(tmp_path, a1={"lost": True})
+    assert fleet.run(fleet_plan_only=True).report["ok"]
+    run = fleet.run(*options)
+    assert (run.code != 0, run.report["ok"], statuses(run)) == (True, False, {"a1": status})
+    assert "nothing was changed" not in run.report["verdict"].lower()
+
+
+@pytest.mark.sample
+def test_each_hook_runs_in_order_and_its_failure_counts(tmp_path):
+    fleet = Simulation(
+        tmp_path, good={}, early={"failing": "before_node"}, late={"failing": "after_node"}, last={"failing": "always"}
+    )
+    run = fleet.run(**fleet.hooks())
+    assert {host: " ".join(line.split()[0] for line in fleet.events if line.endswith(host)) for host in run.nodes} == {
+        "good": "before_node upgrade after_node always",
+        "early": "before_node on_failure always",
+        "late": "before_node upgrade after_node rollback on_failure always",
+        "last": "before_node upgrade after_node always",
+    }, run.text
+    assert statuses(run) == {"good": "done", "early": "failed", "late": "rolled_back", "last": "failed"}
+    assert "after_node hook failed at 'Smoke'" in run.nodes["late"]["reason"]
+    assert "s3cr3t" not in json.dumps(run.report)
+    assert "Hook always on good, early, late, last: hook.yml" in run.report["plan"]["notes"]
+
+    assert fleet.run("--limit", "good,last", **fleet.hooks()).code != 0
+    assert fleet.run("--limit", "good,last", failing="", **fleet.hooks()).code == 0
+    assert fleet.events == ["after_node last", "always last"]
+    assert (
+        fleet.run("--limit", "last", playbook="rollback", fleet_path="influxdb", failing="", **fleet.hooks()).code == 0
+    )
+    assert fleet.events == ["before_node last", "rollback last", "after_node last", "always last"]
+
+
+@pytest.mark.parametrize("content", [None, "- no_such_module: {}", "- [", "key: value"])
+def test_a_broken_hook_stops_the_run_before_any_change(tmp_path, content):
+    fleet = Simulation(tmp_path, a1={})
+    if content:
+        (tmp_path / "bad.yml").write_text(content)
+    run = fleet.run(fleet_hook_after_node="bad.yml")
+    assert (run.code != 0, fleet.events) == (True, [])
+
+
+def test_a_wave_that_would_start_after_the_deadline_is_left_for_later(tmp_path):
+    fleet = Simulation(tmp_path, a1=A, a2=A, a3=A)
+    run = fleet.run(fleet_deadline="1h", fleet_soak_time="2h")
+    assert (run.code, statuses(run)) == (0, {"a1": "done", "a2": "later", "a3": "later"}), run.text
+    assert not list(tmp_path.glob("*/lock"))
+
+
+def test_no_entry_after_the_first_task_changes_a_node(tmp_path):
+    fleet = Simulation(tmp_path, a1={})
+    tasks = list(dict.fromkeys(re.findall(r"^      (\S.*)\tTAGS", fleet.run("--list-tasks").text, re.MULTILINE)))
+    assert len(tasks) > 10
+    for name in tasks[2:]:
+        run = fleet.run("--start-at-task", name)
+        assert (run.code != 0, fleet.events) == (True, []), name
+    fleet.run("--tags", "upgrade")
+    assert fleet.events == []
+
+
+def test_reports_of_slices_merge_only_when_all_are_there(tmp_path):
+    fleet = Simulation(tmp_path, a1=A, b1={}, a2=A)
+    merge = {"playbook": "report", "fleet_report_sources": [str(tmp_path / "slice-*")]}
+    assert set(fleet.run(fleet_slice="1/2", reports="slice-1").nodes) == {"a1", "a2"}
+    assert "no report of slice 2/2" in fleet.run(**merge).text
+    fleet.run(fleet_slice="2/2", reports="slice-2", fleet_plan_only=True)
+    assert fleet.run(**merge).code != 0
+    fleet.run(fleet_slice="2/2", reports="slice-2")
+    run = fleet.run("--limit", "b1", **merge)
+    assert (run.code, statuses(run)) == (0, dict.fromkeys(["a1", "a2", "b1"], "done"))
+
+
+def test_a_pattern_without_hosts_is_refused(tmp_path):
+    run = Simulation(tmp_path, a1={}).run(fleet_hosts="typo")
+    assert run.code != 0
+    assert run.text.count("matches no host") == 1
+
+
+@pytest.mark.sample
+def test_a_playbook_built_from_the_released_entry_points_still_works(tmp_path):
+    fleet = Simulation(tmp_path, a1=A, a2=A)
+    run = fleet.run(
+        playbook=str(TESTS / "fixtures" / "released-engine.yml"), fleet_group="influxdb", fleet_path="influxdb"
+    )
+    assert (run.code, fleet.events) == (0, ["upgrade a1", "upgrade a2"]), run.text

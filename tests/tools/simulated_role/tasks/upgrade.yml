@@ -1,0 +1,10 @@
+---
+- name: Start the change, and lose the connection if the test asks for it
+  ansible.builtin.set_fact:
+    fleet_swap: {outcome: swapped}
+    ansible_connection: "{{ 'ssh' if lost | default(false) else 'local' }}"
+    ansible_ssh_common_args: -o ProxyCommand=false
+
+- name: Write the new version
+  ansible.builtin.raw: cd {{ fleet_state_dir }}; echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events
+  changed_when: true
