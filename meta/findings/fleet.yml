@@ -115,3 +115,11 @@ version-path:
   severity: error
   meaning: No path leads from the installed version to the target.
   action: Choose the target that the message suggests.
+cluster-busy:
+  severity: error
+  meaning: Another run has locked a member of the cluster that is outside this run.
+  action: Wait for that run. If it is dead, include the member in this run, or set `fleet_break_lock`.
+peer-unhealthy:
+  severity: [blocker, warning]
+  meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
+  action: Repair that node first.

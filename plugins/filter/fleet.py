@@ -38,7 +38,7 @@ _value:
 
 FUNCTIONS = {
     "_deprecated": ("package_of", "unproved", "wave_places", "without"),
-    "_cleanup": ("cleanup_listing", "cleanup_refusal"),
+    "_cleanup": ("cleanup_listing", "cleanup_peers", "cleanup_refusal"),
     "_engine.detection": ("detected", "machine", "plan_nodes", "role_of"),
     "_engine.errors": ("hook_reason", "reason", "unseen"),
     "_engine.hooks": ("after_hook_failure", "hooks_finished", "succeeded"),

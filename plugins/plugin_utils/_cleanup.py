@@ -22,9 +22,17 @@ def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[st
     blocked = [
         host for host in hosts if cluster and _cluster(hostvars[host]) == cluster and not _is_ready(hostvars[host])
     ]
+    outside = (hostvars[name].get("cleanup_peer_surveys") or {}).get("results", ())
+    blocked += [survey["item"] for survey in outside if not _is_ready({"cleanup_survey": survey})]
     if not blocked:
         return ""
     return f"Nothing was removed: cleanup is blocked on {names(blocked)} in the same cluster. Fix that first."
+
+
+def cleanup_peers(name: str, hostvars: Mapping[str, Facts], outside: Sequence[str]) -> list[str]:
+    """Return those of the hosts outside the run that are in the same cluster as name."""
+    cluster = _cluster(hostvars[name])
+    return [host for host in outside if cluster and _cluster(hostvars[host]) == cluster]
 
 
 def cleanup_listing(result: Facts, dry: bool) -> list[str]:

@@ -29,7 +29,7 @@ def merge(reports: Sequence[Facts]) -> Facts:
     ]
     parts = [part for part in parts if part["nodes"]]
     run = _run([part["run"] for part in parts])
-    nodes = [_node(node, is_dry(run)) for part in parts for node in part["nodes"]]
+    nodes = [_node(node, run["plan_only"]) for part in parts for node in part["nodes"]]
     return build(run, _plan([part["plan"] for part in parts if part["plan"]]), nodes)
 
 

@@ -14,6 +14,18 @@
       failed_when: false
       register: cleanup_survey
 
+    - name: Check the cluster members that the limit excludes
+      dbfleet.upgrade.node_cleanup:
+      delegate_to: "{{ item }}"
+      loop: "{{ inventory_hostname | dbfleet.upgrade.fleet('cleanup_peers', hostvars, __cleanup_outside) if ansible_limit | default('') else [] }}"
+      check_mode: true
+      changed_when: false
+      failed_when: false
+      ignore_unreachable: true
+      register: cleanup_peer_surveys
+      vars:
+        __cleanup_outside: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default('all')) | difference(ansible_play_hosts_all) }}"
+
     - name: List what would be removed
       ansible.builtin.debug:
         msg: "{{ cleanup_survey | dbfleet.upgrade.fleet('cleanup_listing', true) }}"

@@ -1,12 +1,12 @@
 ---
-- name: Run the hooks before the change
-  ansible.builtin.include_tasks: hooks_before.yml
-  when: fleet_hook_files | length > 0
-
 - name: Select the change to undo
   ansible.builtin.set_fact:
     fleet_plan_node: "{{ fleet_plan_node | dbfleet.upgrade.fleet('to_undo') }}"
     fleet_phase_entered: rollback
+
+- name: Run the hooks before the change
+  ansible.builtin.include_tasks: hooks_before.yml
+  when: fleet_hook_files | length > 0
 
 - name: Roll back the node
   ansible.builtin.include_tasks: rollback_node.yml

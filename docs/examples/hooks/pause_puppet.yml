@@ -1,0 +1,4 @@
+---
+- name: Disable Puppet
+  ansible.builtin.command: puppet agent --disable "database upgrade"
+  changed_when: true

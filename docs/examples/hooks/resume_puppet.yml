@@ -1,0 +1,4 @@
+---
+- name: Enable Puppet
+  ansible.builtin.command: puppet agent --enable
+  changed_when: true

@@ -1,0 +1,4 @@
+---
+- name: Run the application's query
+  ansible.builtin.uri:
+    url: "{{ smoke_test_url }}"

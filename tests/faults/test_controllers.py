@@ -1,0 +1,91 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Jobs on two ansible-runner workers that share no directory, as AWX runs them."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+from conftest import installation, packages
+
+from dbfleet_lab.shell import PATIENCE
+
+STREAM = '"$0" transmit job -p site.yml --ident job "$@" | "$0" worker --private-data-dir worker | "$0" process results'
+
+
+class Job:
+    def __init__(self, nodes, name, *options, playbook="influxdb", inventory=None, **extra):
+        self.directory = nodes.folder / name
+        version, package = nodes.release
+        files = {
+            "project/site.yml": [{"import_playbook": f"dbfleet.upgrade.{playbook}"}],
+            "inventory/hosts.yml": inventory or yaml.safe_load(nodes.inventory.read_text()),
+            "env/extravars": {
+                "fleet_target_version": version,
+                "fleet_package": {"file": str(packages() / package)},
+                **extra,
+            },
+        }
+        for path, content in files.items():
+            (self.directory / "job" / path).parent.mkdir(parents=True)
+            (self.directory / "job" / path).write_text(json.dumps(content))
+        with open(self.directory / "output.txt", "wb") as output:
+            self.process = subprocess.Popen(
+                ["sh", "-c", STREAM, Path(sys.executable).parent / "ansible-runner", *options],
+                cwd=self.directory,
+                env={**os.environ, **installation(nodes.core).settings},
+                stdout=output,
+                stderr=output,
+            )
+
+    def artifacts(self):
+        self.process.wait(PATIENCE)
+        events = [json.loads(file.read_text()) for file in (self.directory / "results").glob("**/job_events/*.json")]
+        stats = [event["event_data"] for event in events if event["event"] == "playbook_on_stats"]
+        assert stats, (self.directory / "output.txt").read_text()
+        return stats[0]["artifact_data"]
+
+
+def artifacts(jobs):
+    return {name: value for job in jobs for name, value in job.artifacts().items()}
+
+
+def test_slices_are_planned_upgraded_and_merged_through_artifacts(fleet):
+    two = fleet("--nodes", "2")
+    plans = artifacts([Job(two, f"plan{k}", fleet_slice=f"{k}/2", fleet_plan_only=True) for k in (1, 2)])
+    assert [plan["ok"] for plan in plans.values()] == [True, True]
+    [changed] = (
+        Job(two, "changed", fleet_slice="1/2", fleet_plan="artifact", fleet_canary=1, **plans).artifacts().values()
+    )
+    assert "saved plan" in changed["verdict"] and not changed["ok"]
+
+    results = artifacts([Job(two, f"run{k}", fleet_slice=f"{k}/2", fleet_plan="artifact", **plans) for k in (1, 2)])
+    merged = Job(two, "merge", playbook="report", **results).artifacts()["fleet_merged"]
+    assert merged["ok"] and merged["verdict"].startswith("2 of 2 nodes")
+    assert {two.version(node) for node in two.hosts} == {"1.4.3"}
+
+
+def sliced(nodes, host):
+    """Return an inventory with one host, named by its address, as job slicing leaves it."""
+    whole = yaml.safe_load(nodes.inventory.read_text())
+    variables = {**whole.get("all", {}).get("vars", {}), **whole["influxdb"].get("vars", {}), **nodes.hosts[host]}
+    address = variables.pop("ansible_host")
+    variables["fleet_cluster_members"] = [nodes.address(name) for name in nodes.hosts]
+    return {"all": {"vars": variables}, "influxdb": {"hosts": {address: {}}}}
+
+
+@pytest.mark.parametrize("split", ["limit", "inventory"])
+def test_of_two_jobs_on_one_cluster_only_one_changes_a_node(fleet, split):
+    two = fleet("--nodes", "2")
+    if split == "limit":
+        jobs = [Job(two, host, "--limit", host, fleet_cluster="east") for host in two.hosts]
+    else:
+        jobs = [Job(two, host, inventory=sliced(two, host), fleet_cluster="east") for host in two.hosts]
+    loser, winner = sorted(artifacts(jobs).values(), key=lambda artifact: artifact["ok"])
+    assert winner["ok"], winner["verdict"]
+    assert "cluster-busy" in loser["verdict"]
+    assert sorted(two.version(node) for node in two.hosts) == ["1.3.9", "1.4.3"]

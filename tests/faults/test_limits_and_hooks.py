@@ -1,0 +1,85 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Real upgrades with --limit and the example hooks of docs/hooks.md."""
+
+import json
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
+
+import pytest
+from conftest import TESTS
+from test_cloudant_db import Cluster
+from test_resume import kill_at, wait_for_workers
+
+EXAMPLES = TESTS.parent / "docs" / "examples" / "hooks"
+FILES = {"before_node": "pause_puppet", "after_node": "smoke_test", "on_failure": "notify", "always": "resume_puppet"}
+HOOKS = {f"fleet_hook_{hook}": str(EXAMPLES / f"{name}.yml") for hook, name in FILES.items()}
+FAKE_PUPPET = "printf '#!/bin/sh\\necho $2 >> /puppet.log\\n' > /usr/bin/puppet; chmod +x /usr/bin/puppet"
+
+
+@pytest.fixture
+def webhook():
+    messages = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            messages.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["text"])
+            self.send_response(200)
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}/", messages
+        server.shutdown()
+
+
+@pytest.mark.parametrize("core", ["2.16", "2.21"])
+@pytest.mark.parametrize("product", ["influxdb", "couchdb"])
+def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
+    if product == "influxdb":
+        nodes = fleet(
+            "--nodes", "2", core=core, fleet_cluster="east", smoke_test_url="http://127.0.0.1:8086/debug/vars"
+        )
+    else:
+        nodes = fleet(
+            "--product", product, "--nodes", "3", kind=Cluster, core=core, smoke_test_url="http://127.0.0.1:5984/_up"
+        )
+    other, node = list(nodes.hosts)[:2]
+    old = nodes.version(other)
+    nodes.sh(node, FAKE_PUPPET)
+    killed = nodes.start("--limit", node, **HOOKS)
+    kill_at(killed, "Run the phase verify")
+    wait_for_workers(nodes)
+    assert not killed.report["ok"]
+
+    run = nodes.run("--limit", node, **HOOKS)
+    assert (run.code, list(run.nodes)) == (0, [node]), run.text
+    assert (nodes.version(node), nodes.version(other)) == (nodes.release[0], old)
+    calls = nodes.sh(node, "cat /puppet.log").split()
+    assert (calls[0], calls[-1]) == ("--disable", "--enable")
+    assert [step["status"] for step in run.nodes[node]["timeline"] if step["phase"] == "after_node"] == ["ok"]
+
+
+def test_a_failed_smoke_test_rolls_back_and_notifies(fleet, webhook):
+    url, messages = webhook
+    one = fleet("--nodes", "1", smoke_test_url="http://127.0.0.1:8086/missing", webhook_url=url)
+    one.sh("influx1", FAKE_PUPPET)
+    run = one.run(**HOOKS)
+    assert (run.statuses(), one.version("influx1")) == ({"influx1": "rolled_back"}, "1.3.9"), run.text
+    [message] = messages
+    assert "influx1: rolled_back. The after_node hook failed" in message
+    assert one.sh("influx1", "cat /puppet.log").split() == ["--disable", "--enable"]
+
+
+def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tmp_path):
+    two = fleet("--nodes", "2", fleet_cluster="east")
+    (tmp_path / "crash.yml").write_text("- raw: systemctl stop influxdb")
+    run = two.run(fleet_soak_time=1, fleet_hook_always=str(tmp_path / "crash.yml"))
+    assert "influx1 is not running its server" in run.nodes["influx2"]["reason"], run.text
+
+    limited = two.run("--limit", "influx2")
+    assert "peer-unhealthy" in limited.report["verdict"], limited.text
+    assert two.version("influx2") == "1.3.9"
+
+    two.sh("influx1", "rm /var/lib/dbfleet/backup/*/proved.json")
+    assert "blocked on influx1" in two.run("--limit", "influx2", playbook="cleanup").text
