@@ -21,6 +21,7 @@ action_groups:
     - fleet_package
     - fleet_plan
     - fleet_report
+    - fleet_status
     - haproxy_info
     - haproxy_server
     - http_info
@@ -70,6 +71,7 @@ action_groups:
     - node_note
     - node_package
     - node_package_info
+    - node_state_info
     - node_swap
   # What all modules need that ask a server from 0.10 on, or the data nodes of a cluster.
   influxdb:

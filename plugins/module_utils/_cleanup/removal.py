@@ -47,6 +47,13 @@ def clean(params, check_mode):
         raise FleetError("Cleanup failed: {0}".format(error), remedy="fix the cause and run cleanup again", reason="io")
 
 
+def usage(state_dir):
+    # type: (str) -> Dict[str, int]
+    """Return the size of all leftovers, and the disk space that only they occupy. Takes no lock."""
+    result = _result(leftovers.find(state_dir, _service_directories(state_dir, [])), [], [])
+    return {"bytes": result["bytes"], "exclusive_bytes": result["freed_bytes"]}
+
+
 @contextlib.contextmanager
 def _exclusive(state_dir):
     # type: (str) -> Iterator[None]

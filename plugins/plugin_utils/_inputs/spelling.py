@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from difflib import get_close_matches
 from functools import cache
 from pathlib import Path
@@ -15,6 +15,12 @@ from pathlib import Path
 _ROOT = Path(__file__).parents[3]
 _PREFIXES = ("fleet", "influxdb", "cloudant", "cleanup")
 _NAME = rf"(?:{'|'.join(_PREFIXES)})_\w+"
+
+
+def spelling_warning(names: Iterable[str], hostvars: Mapping[str, Iterable[str]], hosts: Iterable[str]) -> str:
+    """Return the warning about the play's variable names and those of its hosts, or ""."""
+    found = misspelled({*names, *(name for host in hosts for name in hostvars[host])})
+    return " ".join(f"WARNING: {name} is ignored. Did you mean {nearest}?" for name, nearest in found.items())
 
 
 def misspelled(names: Iterable[str]) -> dict[str, str]:

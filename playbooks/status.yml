@@ -1,0 +1,16 @@
+---
+- name: Report the status of every node
+  hosts: "{{ fleet_hosts | default('all') }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  gather_facts: false
+  become: true
+  vars:
+    fleet_group: all
+    fleet_path: auto
+    fleet_direction: status
+  tasks:
+    - name: Collect the status
+      ansible.builtin.import_role:
+        name: dbfleet.upgrade.fleet
+        tasks_from: status

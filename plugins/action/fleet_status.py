@@ -1,0 +1,44 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The controller's side of fleet_status, which is documented in plugins/modules/fleet_status.py."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import plain, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.hops import select_hops
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.table import table
+
+ARGUMENTS: dict[str, Any] = {
+    "nodes": {"type": "list", "elements": "dict", "required": True},
+    "dest": {"type": "path"},
+    "hops": {"type": "list", "elements": "str", "default": []},
+}
+
+
+class ActionModule(ActionBase):
+    """Print and save the status, without connecting to a host."""
+
+    _requires_connection = False
+
+    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
+        """Run the task."""
+        result: dict[str, Any] = super().run(tmp, task_vars)
+        arguments = plain(self.validate_argument_spec(argument_spec=ARGUMENTS)[1])
+        nodes = without_secrets(arguments["nodes"])
+        status = {"format": 1, "nodes": nodes}
+        self._display.display(table(nodes))
+        try:
+            if arguments["dest"] and not self._task.check_mode:
+                files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
+            return {**result, "changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}
+        except FleetError as error:
+            return {**result, "failed": True, "msg": str(error)}

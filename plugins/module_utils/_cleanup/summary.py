@@ -1,0 +1,39 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Summarizes a node's state directory without locking or changing it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, leftovers, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def summarize(state_dir, accept):
+    # type: (str, List[str]) -> Dict[str, Any]
+    """Return the result of node_state_info."""
+    state_dir = os.path.realpath(local(state_dir))
+    staged = [read_json(path + ".json") for path in leftovers.children(os.path.join(state_dir, "stage"))]
+    try:
+        space = removal.usage(state_dir)
+    except EnvironmentError:  # a concurrent run removed a file
+        space = None
+    return {
+        "changed": False,
+        "unfinished": blockers.find(state_dir, accept),
+        "lock_target": (lock.read(state_dir) or {}).get("target") or "",
+        "staged": [{"name": record.get("name"), "version": record["version"]} for record in staged if "version" in record],
+        "space": space,
+    }

@@ -1,0 +1,90 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_state_info
+short_description: Summarize the collection's state on a node
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Reports unfinished changes, staged packages and the disk space of backups and snapshots.
+  - Changes nothing and can run during an upgrade.
+options:
+  state_dir:
+    description: The state directory. It need not exist.
+    type: path
+    default: /var/lib/dbfleet
+  accept:
+    description: Accepted finding IDs. With V(verification-partial), a partly verified change counts as finished.
+    type: list
+    elements: str
+    default: []
+attributes:
+  check_mode:
+    support: full
+    description: The same in check mode.
+  diff_mode:
+    support: none
+    description: Changes nothing.
+seealso:
+  - module: dbfleet.upgrade.node_cleanup
+"""
+
+EXAMPLES = r"""
+- name: Fail if a change is unfinished
+  dbfleet.upgrade.node_state_info:
+  become: true
+  register: state
+  failed_when: state.unfinished | length > 0
+"""
+
+RETURN = r"""
+unfinished:
+  description: One sentence for each lock, unfinished change and unverified change.
+  returned: success
+  type: list
+  elements: str
+lock_target:
+  description: The target version of the run that holds the node's lock; empty if there is none.
+  returned: success
+  type: str
+staged:
+  description: The C(name) and C(version) of each staged package.
+  returned: success
+  type: list
+  elements: dict
+space:
+  description:
+    - C(bytes) is the size of backups, snapshots and staged packages. C(exclusive_bytes) is the disk space not shared with live data.
+    - Null if the files could not be measured, as when a concurrent run removes one.
+  returned: success
+  type: dict
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(
+        argument_spec={
+            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+            "accept": {"type": "list", "elements": "str", "default": []},
+        },
+        supports_check_mode=True,
+    )
+    run(module, lambda: summarize(module.params["state_dir"], module.params["accept"]))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,43 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Selects the nodes for each hop of a multi-hop upgrade."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Version, parse
+
+
+def select_hops(nodes: Sequence[Status], hops: Sequence[str]) -> dict[str, list[str]]:
+    """Return the hops whose run must include each node.
+
+    A cluster takes a hop together, including members that have reached it: they are verified, and gate the others. A node of
+    unknown version is in every hop, so that preflight reports it.
+    """
+    selected: dict[str, list[str]] = {node["name"]: [] for node in nodes}
+    for text in hops:
+        hop = parse(text)
+        if hop is None:
+            raise FleetError(f"fleet_hops contains {text!r}", "full versions, such as 1.8.10")
+        candidates = [node for node in nodes if not _is_past(node, hop)]
+        clusters = {node["cluster"] for node in candidates if _is_before(node, hop) or node["unfinished"]}
+        for node in candidates:
+            if node["cluster"] in clusters:
+                selected[node["name"]].append(text)
+    return selected
+
+
+def _is_before(node: Status, hop: Version) -> bool:
+    version = parse(node["version"])
+    return version is None or version.order < hop.order
+
+
+def _is_past(node: Status, hop: Version) -> bool:
+    """An interrupted run can only be resumed with its own target."""
+    versions = map(parse, (node["version"], node["pending_target"]))
+    return any(version and version.order > hop.order for version in versions)

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Builds a node's status from the facts that its role detected."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, TypedDict
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+Facts = Mapping[str, Any]
+
+
+class Status(TypedDict):
+    """One node in status.json. docs/status.md describes the keys."""
+
+    name: str
+    cluster: str
+    product: str
+    version: str
+    health: str
+    health_detail: str
+    unfinished: list[str]
+    pending_target: str
+    rollback_to: str
+    rollback_detail: str
+    space: dict[str, int] | None
+    route: list[dict[str, str]]
+    route_detail: str
+
+
+def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
+    """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
+    summary, kept, role = facts["fleet_node"], facts["fleet_kept"], facts["fleet_role"]
+    product, version = summary.get("product", ""), summary.get("version") or ""
+    node = facts[f"{role}_node"] if summary else {}
+    health, health_detail = _health(role, node) if summary else _undetected(state, failure)
+    rollback_to, rollback_detail = _rollback(kept, state, node) if summary else ("", "")
+    hops = route(product, version, role)
+    return Status(
+        name=facts["inventory_hostname"],
+        cluster=str(summary.get("cluster") or facts.get("fleet_cluster") or facts["inventory_hostname"]),
+        product=product,
+        version=version,
+        health=health,
+        health_detail=health_detail,
+        unfinished=list(state.get("unfinished", ())),
+        pending_target=(kept.get("unfinished") or {}).get("target") or state.get("lock_target", ""),
+        rollback_to=rollback_to,
+        rollback_detail=rollback_detail,
+        space=state.get("space"),
+        route=[{"version": target, "path": path.id, "playbook": path.role} for path, target in hops],
+        route_detail=dead_end(product, hops[-1][1] if hops else version) if version else "",
+    )
+
+
+def _undetected(state: Facts, failure: Facts) -> tuple[str, str]:
+    return ("unreachable", reason(state)) if state.get("unreachable") else ("unknown", reason(failure))
+
+
+def _health(role: str, node: Facts) -> tuple[str, str]:
+    if not node["service"]["active"] and not node.get("server"):
+        return "down", f"The service {node['service']['name']} is not running"
+    if role == "cloudant_lb":
+        problem = "The load balancer is out of service" if node["mark"] else node["config_error"]
+    elif role == "influxdb_enterprise":
+        if not node["member"]:
+            return "unknown", " ".join(node["problems"]) or "The cluster does not list this node"
+        problem = " ".join(node["problems"])
+    elif not node["server"]:
+        return "unknown", str(node.get("config_error") or node["api"]["message"] or "The API did not respond")
+    else:
+        problem = _couchdb_problem(node["server"]) if role == "cloudant_db" else ""
+    return ("degraded", problem) if problem else ("ok", "")
+
+
+def _couchdb_problem(server: Facts) -> str:
+    if server["up"]["code"] != 200:
+        return f"/_up returns {server['up']['code']} {server['up']['status']}"
+    members = server["membership"]
+    missing = sorted(set(members["cluster_nodes"]) - set(members["all_nodes"]))
+    return f"Not connected to {', '.join(missing)}" if missing else ""
+
+
+def _rollback(kept: Facts, state: Facts, node: Facts) -> tuple[str, str]:
+    """Return the version that a rollback would restore, or why there is none."""
+    change = kept.get("unfinished") or kept.get("last")
+    if not change:
+        return "", "The node has no backup of an upgrade to this version"
+    if one_way := next((path.one_way for path in PATHS if change["id"].startswith(f"{path.id}-")), ""):
+        return "", one_way
+    name = node["package"]["name"]
+    if not any(staged["name"] == name and same(staged["version"], change["source"]) for staged in state["staged"]):
+        return "", f"The package of {change['source']} is not staged on the node"
+    return change["source"], ""

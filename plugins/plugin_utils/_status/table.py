@@ -1,0 +1,46 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Formats the status of a fleet as text."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
+
+_HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
+_NOTE_WIDTH = 120
+
+
+def table(nodes: Sequence[Status]) -> str:
+    """Return one row per node, followed by each distinct explanation."""
+    rows = [_HEADER, *map(_row, nodes)]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    notes: dict[str, list[str]] = {}
+    for node in nodes:
+        for note in filter(None, (node["health_detail"], *node["unfinished"], node["route_detail"])):
+            notes.setdefault(note, []).append(node["name"])
+    wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+    return "\n".join([*lines, "", *(wrapper.fill(f"{some(names)}: {note}") for note, names in notes.items())])
+
+
+def _row(node: Status) -> tuple[str, ...]:
+    known = bool(node["version"])
+    route = " > ".join(hop["version"] for hop in node["route"]) or ("none" if node["route_detail"] else "up to date")
+    return (
+        node["name"],
+        "-" if node["cluster"] == node["name"] else node["cluster"],
+        node["product"] or "?",
+        node["version"] or "?",
+        node["health"],
+        "yes" if node["unfinished"] else "no" if known else "?",
+        (node["rollback_to"] or "no") if known else "?",
+        size(node["space"]["exclusive_bytes"]) if node["space"] else "?",
+        route if known else "?",
+    )
