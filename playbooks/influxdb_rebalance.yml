@@ -6,6 +6,12 @@
   gather_facts: false
   become: true
   tasks:
+    - name: Check the variable names
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.fleet
+        tasks_from: spelling
+      run_once: true
+
     # Included, so that --start-at-task cannot skip its checks.
     - name: Rebalance
       ansible.builtin.include_role:

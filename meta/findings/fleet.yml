@@ -123,3 +123,11 @@ peer-unhealthy:
   severity: [blocker, warning]
   meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
   action: Repair that node first.
+package-compression:
+  severity: error
+  meaning: The node's dpkg cannot decompress the package or the rollback package, typically because it predates zstd.
+  action: Update dpkg, or repack the file with gzip.
+version-untested:
+  severity: blocker
+  meaning: The installed or target minor version is newer than any that the collection knows.
+  action: Update the collection, or read the release notes and accept the finding.

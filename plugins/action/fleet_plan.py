@@ -15,7 +15,9 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     DIRECTIONS,
     FORWARD,
@@ -72,6 +74,7 @@ def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     plan = make_plan(arguments["nodes"], arguments["options"])
     saved, dest = arguments["saved"], arguments["dest"]
     if saved:
+        saved = find_file(saved)
         plan = _held_to(_load(saved), plan)
     if arguments["artifact"] is not None:
         plan = _held_to(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
@@ -99,9 +102,8 @@ def _held_to(saved: Plan, plan: Plan) -> Plan:
 
 def _load(path: str) -> Plan:
     try:
-        with open(path, encoding="utf-8") as file:
-            return read_plan(json.load(file))
-    except (OSError, ValueError) as error:
+        return read_plan(json.loads(_limits.DOCUMENT.read(path)))
+    except (OSError, ValueError, RecursionError) as error:
         raise FleetError(
             f"The saved plan {path} cannot be read: {error}",
             "a plan.json of an earlier run",

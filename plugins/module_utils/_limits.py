@@ -34,11 +34,13 @@ class Limit(object):
     def read(self, path):
         # type: (str) -> bytes
         """Return the content of a file. A pipe or device, which has no size, is read only up to the limit."""
+        content = bytearray()
         with open(path, "rb") as stream:
             self.check(path, os.fstat(stream.fileno()).st_size)
-            content = stream.read(self.maximum + 1)
-        self.check(path, len(content))
-        return content
+            for chunk in iter(lambda: stream.read(_UNITS["MiB"]), b""):
+                content += chunk
+                self.check(path, len(content))
+        return bytes(content)
 
 
 PACKAGE = Limit("a package", 4, "GiB")

@@ -9,11 +9,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import base64
-import io
 import platform
 import re
 import time
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
@@ -103,8 +103,7 @@ def file(path, is_note=False):
     # type: (str, bool) -> Dict[str, str]
     """Return a file as slurp does, with content or msg, and without secrets. is_note: one of this collection's own, as it is."""
     try:
-        with io.open(path, encoding="latin-1", newline="") as stream:  # which keeps every byte as it is
-            text = stream.read()
+        text = (_limits.DOCUMENT if is_note else _limits.CONFIGURATION).read(path).decode("latin-1")  # keeps every byte
     except (IOError, OSError) as error:
         return {"msg": "{0}: {1}".format(path, error.strerror)}
     if not is_note:

@@ -21,6 +21,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import re
+
 try:
     from typing import Any, List, Mapping, Optional, Sequence  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -117,7 +119,7 @@ def _is_number(value):
 def accepted_ids(accept):
     # type: (Any) -> List[str]
     """Return the ids in fleet_accept, which -e on the command line passes as one string."""
-    return [name.strip() for name in accept.split(",") if name.strip()] if hasattr(accept, "split") else list(accept or ())
+    return re.findall(r"[\w-]+", accept) if hasattr(accept, "split") else list(accept or ())
 
 
 def _first(items):

@@ -74,6 +74,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import ini_files
 
 try:
@@ -92,6 +93,7 @@ def info(etc):
 def _read(path):
     # type: (str) -> str
     with io.open(path, encoding="utf-8", errors="replace") as source:
+        _limits.CONFIGURATION.check(path, os.path.getsize(path))
         return source.read()
 
 

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:
@@ -67,6 +68,7 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
             "tomlkit 0.11.0 or newer, for the Python that runs ansible-playbook",
             "install the collection's requirements.txt",
         )
+    _limits.CONFIGURATION.check(what, len(text))
     text = _toml(text)
     if text.startswith(MARK):
         raise FleetError(f"{what} begins with a byte order mark", "plain UTF-8", "save it without the mark")

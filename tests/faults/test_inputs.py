@@ -83,7 +83,7 @@ def test_strings_zstd_and_a_newer_minor_version(fleet, tmp_path):
     # Imitate a dpkg that predates zstd.
     wrapper = '#!/bin/sh\ngrep -qsa tar.zst "$2" && exit 2\nexec /usr/bin/dpkg-deb.real "$@"\n'
     one.sh("influx1", f"cd /usr/bin; cp dpkg-deb dpkg-deb.real; echo '{wrapper}' > dpkg-deb")
-    refused = start(one, "site/site.yml", fleet_canery=1, **given).wait()
+    refused = start(one, "site/site.yml", "-v", fleet_canery=1, **given).wait()
     assert refused.code != 0
     for words in ("version-untested", "package-compression", "Did you mean fleet_canary?"):
         assert words in refused.text, refused.text
@@ -133,7 +133,7 @@ def test_hops_from_0_11_resume_with_nodes_at_different_hops(fleet, tmp_path):
     while not two.sh("influx1", "grep -s 1.8.10-1.12.4 /var/lib/dbfleet/swap.json || sleep 2"):
         assert killed.process.poll() is None, killed.text
     killed.kill()
-    wait_for_workers(killed)
+    wait_for_workers(two)
 
     run = succeed(two, example, package_dir=".")
     found = saved_status(run)

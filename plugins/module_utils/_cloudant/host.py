@@ -19,6 +19,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
@@ -192,8 +193,7 @@ class Host(object):
 def read(path):
     # type: (str) -> str
     """Return the text of a file; one that is not UTF-8 could not be told from what it is changed to."""
-    with io.open(path, "rb") as stream:
-        content = stream.read()
+    content = _limits.CONFIGURATION.read(path)
     try:
         content.decode("utf-8")
     except UnicodeDecodeError:

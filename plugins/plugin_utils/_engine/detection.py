@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import nu
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, cluster_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves, target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
@@ -42,7 +43,7 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
     seen = bool(node or findings)
     return {
         # A path that moves data finds the release in the cluster that it moves to.
-        "target_version": str(node.get("target_version") or facts["fleet_wish"]["target_version"]),
+        "target_version": str(node.get("target_version") or target_version(facts)),
         "accept": accepted_ids(facts["fleet_wish"]["accept"]),
         "package": node.get("package"),
         "hooks": configured(facts["fleet_wish"]),
@@ -83,7 +84,8 @@ def role_of(
     packages = [one["package"] for one in (seen["node"], *seen["others"])]
     installed = [str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_one(one, package)]
     joining = _role_of_join(state.get("join") or {}, direction, groups)
-    return str(lock.get("path") or _role_of_change(state) or joining or next(iter(installed), ""))
+    roles = [lock.get("path"), _role_of_change(state), joining, *installed]
+    return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
 
 
 def _role_of_change(state: Mapping[str, Any]) -> str:

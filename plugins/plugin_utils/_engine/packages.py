@@ -12,12 +12,11 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 
-SAID = {
-    "package": '-e \'{"fleet_package": {"file": "influxdb_1.4.3_amd64.deb"}}\'',
-    "target_version": "-e fleet_target_version=1.4.3",
-}
+FROM_PACKAGE = "from-package"
+"""The requested target of a host that leaves fleet_target_version unset."""
 
 
 def moves(path: str) -> bool:
@@ -32,26 +31,34 @@ def packages(hosts: Sequence[str], hostvars: Facts, path: str) -> list[dict[str,
         wish = requested(host, hostvars)
         if moves(path) and not (wish.get("joins") and wish["package"]):
             continue
-        target = "" if moves(path) else str(_required(host, wish, "target_version"))
-        asked += [{"package": one, "version": target} for one in _kinds(_required(host, wish, "package")).values()]
-        if wish["rollback_package"]:
-            asked += [{"package": one, "version": ""} for one in _kinds(wish["rollback_package"]).values()]
+        new, old = _sources(wish, "package").values(), _sources(wish, "rollback_package").values()
+        if not new:
+            raise FleetError(f"fleet_package is not set for {host}", remedy="pass -e fleet_package=PATH_OR_URL")
+        asked += [{"package": one, "version": "" if moves(path) else _expected_version(host, wish, one)} for one in new]
+        asked += [{"package": one, "version": ""} for one in old]
     return [one for number, one in enumerate(asked) if one not in asked[:number]]
 
 
-def _kinds(package: Mapping[str, Any]) -> Mapping[str, Any]:
+def _sources(wish: Mapping[str, Any], name: str) -> Mapping[str, Any]:
     """Return the packages by format (deb, rpm), or the single package under the key ""."""
+    package = package_source(wish[name], wish.get(f"{name}_checksum", ""))
     return package if set(package) <= {"deb", "rpm"} else {"": package}
 
 
-def _required(host: str, wish: Mapping[str, Any], name: str) -> Any:
-    if not wish[name]:
+def _expected_version(host: str, wish: Mapping[str, Any], source: Mapping[str, Any]) -> str:
+    target = str(wish["target_version"] or "")
+    if not target or (target == FROM_PACKAGE and source.get("repository")):
         raise FleetError(
-            f"fleet_{name} is not set for {host}",
-            "the release to upgrade to, and its package",
-            f"pass it, for example {SAID[name]}",
+            f"fleet_target_version is {'not set' if target else 'empty'} for {host}",
+            remedy="pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL",
         )
-    return wish[name]
+    return "" if target == FROM_PACKAGE else target
+
+
+def target_version(facts: Facts) -> str:
+    """Return a host's target: the requested version, or that of its package."""
+    target = facts["fleet_wish"]["target_version"]
+    return str(facts["fleet_packages"]["new"].get("version", "") if target == FROM_PACKAGE else target)
 
 
 def packages_of(results: Sequence[Facts], wish: Facts, told: str) -> dict[str, dict[str, Any]]:
@@ -60,13 +67,12 @@ def packages_of(results: Sequence[Facts], wish: Facts, told: str) -> dict[str, d
         return {"new": {}, "old": {}}
     kind = "rpm" if "packages=rpm" in told else "deb"
     return {
-        name: _package_of(results, wish[given], kind, given)
+        name: _package_of(results, _sources(wish, given), kind, given)
         for name, given in (("new", "package"), ("old", "rollback_package"))
     }
 
 
-def _package_of(results: Sequence[Facts], given: Facts, kind: str, name: str) -> dict[str, Any]:
-    kinds = _kinds(given)
+def _package_of(results: Sequence[Facts], kinds: Facts, kind: str, name: str) -> dict[str, Any]:
     if results and kinds and kind not in kinds and "" not in kinds:
         raise FleetError(
             f"fleet_{name} has no {kind} package, which this node needs",
@@ -74,7 +80,8 @@ def _package_of(results: Sequence[Facts], given: Facts, kind: str, name: str) ->
             f"add {kind} to it",
         )
     wanted = kinds.get(kind, kinds.get(""))
-    return next((dict(result) for result in results if result["item"]["package"] == wanted), {})
+    found = next((result for result in results if result["item"]["package"] == wanted), {})
+    return {key: value for key, value in found.items() if key not in ("item", "invocation")}  # these hold the URL
 
 
 def swap_package(staged: Mapping[str, Any]) -> dict[str, str]:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
 
 Facts = Mapping[str, Any]
@@ -121,7 +122,7 @@ def speaking_against(findings: Sequence[Facts], accept: Sequence[str]) -> list[s
     stopping = [
         one
         for one in findings
-        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accept)
+        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accepted_ids(accept))
     ]
     return [f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in stopping]
 

@@ -12,6 +12,7 @@ import os
 from collections.abc import Mapping
 from pathlib import Path
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.junit import junit
@@ -34,7 +35,8 @@ def dumped(report: Facts) -> str:
 def read(path: Path) -> str:
     """Return the text of a report.json."""
     try:
-        return path.read_text(encoding="utf-8")
+        content = _limits.DOCUMENT.read(str(path))
+        return content.decode(json.detect_encoding(content))
     except (OSError, UnicodeDecodeError) as error:
         raise FleetError(
             f"{path} cannot be read: {error}", "a report.json", "name the report.json of an earlier run in source"

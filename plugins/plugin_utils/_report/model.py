@@ -62,7 +62,7 @@ def load(text: str, origin: str) -> Facts:
     """Return the report that report.json holds; origin is the file's name, for the message when it is none."""
     try:
         saved = json.loads(text)
-    except ValueError as error:
+    except (ValueError, RecursionError) as error:
         raise FleetError(
             f"{origin} is not JSON: {error}", "a report.json", "give the report.json of an earlier run"
         ) from error

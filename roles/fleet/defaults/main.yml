@@ -1,8 +1,11 @@
 ---
 # What users set; the same for every path. Described in meta/argument_specs.yml.
-fleet_target_version: ""
+fleet_target_version: "{{ __fleet_package_version }}"
 fleet_package: {}
+fleet_package_checksum: ""
 fleet_rollback_package: {}
+fleet_rollback_package_checksum: ""
+fleet_hops: []
 fleet_cluster: "{{ inventory_hostname }}"
 fleet_rank: 0
 fleet_accept: []

@@ -11,7 +11,7 @@ argument_specs:
           - V(upgrade) takes nodes to their target. V(recover) undoes a change that a dead run left half-way, and frees its locks.
             V(rollback) takes nodes back to the release before their last upgrade. Set by the playbook.
         type: str
-        choices: [upgrade, recover, rollback]
+        choices: [upgrade, recover, rollback, status]
         default: upgrade
       fleet_path:
         description: The role that upgrades the nodes, or C(auto) to choose it by what is installed. Set by the playbook.
@@ -20,20 +20,33 @@ argument_specs:
         description: Pattern of the hosts to upgrade. The playbook names the group that it takes by default.
         type: str
       fleet_target_version:
-        description: The release to upgrade to, for example C(1.4.3).
+        description: The version to upgrade to, such as C(1.8.10). Defaults to the package's version; required with C(repository).
         type: str
       fleet_package:
         description:
-          - The package of that release. Exactly one of C(file) (path on the controller), C(url) with C(sha256), or C(repository)
-            (name of the package in the nodes' own repositories).
-          - Or, for nodes of two kinds, C(deb) and C(rpm) with one of these each.
-        type: dict
+          - The package or binary archive of the target version, as a path on the controller or a URL.
+          - Or a dictionary with C(file), C(url) or C(repository), as described in M(dbfleet.upgrade.fleet_package).
+          - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm).
+        type: raw
+      fleet_package_checksum:
+        description: The checksum of O(fleet_package), as C(ALGORITHM:DIGEST) or C(ALGORITHM:URL). Required for an C(http) URL.
+        type: str
+        default: ""
       fleet_rollback_package:
         description:
-          - The package of the release that runs now, in the same form as O(fleet_package). Where it is not given, the node's own package
-            cache is used, or a package is remade from the installed files.
-        type: dict
+          - The package of the running version, in the same forms as O(fleet_package). By default it comes from the node's package
+            cache or is rebuilt from the installed files.
+        type: raw
         default: {}
+      fleet_rollback_package_checksum:
+        description: The checksum of O(fleet_rollback_package).
+        type: str
+        default: ""
+      fleet_hops:
+        description: Versions for which the playbook C(status) creates groups of the nodes that need them, such as C(fleet_hop_1_8_10).
+        type: list
+        elements: str
+        default: []
       fleet_cluster:
         description: Host variable. The cluster that the node belongs to. Two nodes of a cluster are never upgraded at once.
         type: str
@@ -315,3 +328,9 @@ argument_specs:
         options:
           path: {description: Directory below the state directory., type: path, required: true}
           attempt: {description: Number of the attempt in this run., type: int, required: true}
+  status:
+    author: dbfleet contributors
+    short_description: Report the status of the nodes
+    description:
+      - Changes nothing on the nodes. Sets C(fleet_status), prints a table and writes C(status.json).
+    options: *options

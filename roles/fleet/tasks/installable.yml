@@ -11,6 +11,7 @@
         arch: "{{ fleet_offer.arch }}"
         relations: "{{ fleet_offer.relations }}"
         files: "{{ fleet_offer.files }}"
+        deb_members: "{{ [fleet_offer.deb_members | default(''), fleet_packages.old.deb_members | default('')] | select | unique }}"
         replaced: "{{ (fleet_replaced | default([]) + (fleet_offer.conffiles | list)) | unique }}"
       register: __fleet_installation
       failed_when: false

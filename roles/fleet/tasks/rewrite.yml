@@ -1,8 +1,12 @@
 ---
+- name: Check the variable names
+  ansible.builtin.import_tasks: spelling.yml
+
 - name: Render or merge reports
   run_once: true
   vars:
-    __fleet_sources: "{{ fleet_report_sources or query('ansible.builtin.vars', *query('ansible.builtin.varnames', '^fleet_artifact_')) }}"
+    __fleet_sources: "{{ fleet_report_sources | dbfleet.upgrade.fleet('as_list')
+      or query('ansible.builtin.vars', *query('ansible.builtin.varnames', '^fleet_artifact_')) }}"
   block:
     - name: Write the report files
       dbfleet.upgrade.fleet_report:

@@ -1,4 +1,8 @@
 ---
+- name: Check the variable names
+  ansible.builtin.import_tasks: spelling.yml
+
+# A package URL may hold credentials. Input errors appear in the report.
 - name: Select the hosts and validate their settings
   ansible.builtin.set_fact:
     fleet_start: "{{ __fleet_new_run | dbfleet.upgrade.fleet('start', hostvars, __fleet_selection) }}"
@@ -7,6 +11,7 @@
     fleet_queue: []
     fleet_locked: []
   run_once: true
+  no_log: true
   delegate_to: localhost
   delegate_facts: true
   vars:
@@ -36,6 +41,7 @@
   register: __fleet_packages_read
   failed_when: false
   run_once: true
+  no_log: true
 
 - name: Share the settings and packages with all nodes
   ansible.builtin.set_fact:
@@ -45,5 +51,6 @@
     fleet_input_error: "{{ __fleet_start.error or __fleet_packages_read.results | rejectattr('source', 'defined')
       | map('dbfleet.upgrade.fleet', 'reason') | unique | join(' ') }}"
   run_once: true
+  no_log: true
   delegate_to: localhost
   delegate_facts: true

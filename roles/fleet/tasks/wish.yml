@@ -1,14 +1,19 @@
 ---
 # A playbook may import several runs, so nothing that an earlier run found may survive.
 - name: Collect the settings and reset the results
+  no_log: "{{ [fleet_package, fleet_rollback_package] | string is search('://[^ ]*[@?]') }}"
+  vars:
+    __fleet_package_version: from-package
   ansible.builtin.set_fact:
     fleet_wish:
       target_version: "{{ fleet_target_version }}"
       package: "{{ fleet_package }}"
       rollback_package: "{{ fleet_rollback_package }}"
+      package_checksum: "{{ fleet_package_checksum }}"
+      rollback_package_checksum: "{{ fleet_rollback_package_checksum }}"
       joins: "{{ influxdb_to_enterprise_method | default('') == 'join' }}"
       accept: "{{ fleet_accept }}"
-      cluster_members: "{{ fleet_cluster_members }}"
+      cluster_members: "{{ fleet_cluster_members | dbfleet.upgrade.fleet('as_list') }}"
       hooks:
         before_node: "{{ fleet_hook_before_node }}"
         after_node: "{{ fleet_hook_after_node }}"

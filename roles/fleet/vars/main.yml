@@ -36,3 +36,6 @@ __fleet_settings: "{{ hostvars['localhost'].fleet_settings | mandatory(__fleet_s
 __fleet_plan: "{{ hostvars['localhost'].fleet_planning.plan | mandatory(__fleet_skipped) }}"
 
 __fleet_peer_findings: "{{ __fleet_peer_locks.results | dbfleet.upgrade.fleet('peer_findings', __fleet_peer_states.results, __fleet_run.direction) }}"
+
+# Not a fact, which would override the target of a later run in the same playbook.
+__fleet_package_version: "{{ fleet_packages.new.version | default('') }}"

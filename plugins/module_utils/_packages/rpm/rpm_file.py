@@ -23,6 +23,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:
@@ -187,6 +188,8 @@ def _header(stream):
     if len(start) < 16 or start[:4] != HEADER:
         raise ValueError("there is no header where one should be")
     count, size = struct.unpack(">II", start[8:])
+    if 16 * count + size > _limits.METADATA.maximum:
+        raise ValueError("a header exceeds the limit of " + _limits.METADATA.text)
     content = _read(stream, 16 * count + size)
     if len(content) < 16 * count + size:
         raise ValueError("it ends within a header")
