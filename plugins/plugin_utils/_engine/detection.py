@@ -14,7 +14,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import nu
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, cluster_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves, target_version
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse

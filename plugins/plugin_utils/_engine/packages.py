@@ -12,11 +12,8 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import FROM_PACKAGE, package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-
-FROM_PACKAGE = "from-package"
-"""The requested target of a host that leaves fleet_target_version unset."""
 
 
 def moves(path: str) -> bool:
@@ -53,12 +50,6 @@ def _expected_version(host: str, wish: Mapping[str, Any], source: Mapping[str, A
             remedy="pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL",
         )
     return "" if target == FROM_PACKAGE else target
-
-
-def target_version(facts: Facts) -> str:
-    """Return a host's target: the requested version, or that of its package."""
-    target = facts["fleet_wish"]["target_version"]
-    return str(facts["fleet_packages"]["new"].get("version", "") if target == FROM_PACKAGE else target)
 
 
 def packages_of(results: Sequence[Facts], wish: Facts, told: str) -> dict[str, dict[str, Any]]:

@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import som
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.resources import size
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import has_raft
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
 
@@ -78,7 +79,7 @@ def trial_report(hosts: Sequence[str], hostvars: Facts, run_id: str) -> dict[str
         {
             "name": host,
             "from": hostvars[host]["fleet_node"].get("version") or None,
-            "to": hostvars[host]["fleet_wish"]["target_version"],
+            "to": target_version(hostvars[host]),
             **dict.fromkeys((*FIGURES, "comparison")),
             **(hostvars[host]["fleet_outcome"] or LOST),
         }

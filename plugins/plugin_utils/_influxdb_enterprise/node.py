@@ -179,6 +179,7 @@ def in_cluster(node: Facts, cluster: Facts, names: Sequence[str]) -> dict[str, A
     return {
         **named,
         "member": member,
+        "problems": [one["message"] for one in cluster.get("problems", [{"message": cluster.get("msg", "")}])],
         "leads": bool(member) and member["tcp_address"] == cluster["leader"],
         "members": _names(cluster),
     }

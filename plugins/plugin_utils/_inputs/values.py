@@ -19,6 +19,9 @@ from ansible.module_utils.common.validation import check_type_dict
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
+FROM_PACKAGE = "from-package"
+"""The requested target of a host that leaves fleet_target_version undefined."""
+
 _PACKAGE_OPTIONS = re.compile(r"\{|(file|url|repository|sha256|checksum)=")
 
 
@@ -75,3 +78,9 @@ def _location(text: str) -> dict[str, Any]:
     if text.startswith("file://"):
         return {"file": unquote(urlsplit(text).path)}
     return {"url" if "://" in text else "file": text}
+
+
+def target_version(facts: Mapping[str, Any]) -> str:
+    """Return a host's target: the requested version, or that of its package."""
+    target = facts["fleet_wish"]["target_version"]
+    return str(facts["fleet_packages"]["new"].get("version", "") if target == FROM_PACKAGE else target)

@@ -17,10 +17,11 @@ import zlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 PREFIX = "fleet_artifact_"
-MAX_BYTES = 256 << 20
+MAX_BYTES = _limits.DOCUMENT.maximum
 
 
 def job_name(path: str, direction: str, hosts: Sequence[str]) -> str:

@@ -3,7 +3,7 @@
   module_defaults:
     dbfleet.upgrade.node_cleanup:
       state_dir: "{{ fleet_state_dir | default('/var/lib/dbfleet') }}"
-      data_dirs: "{{ cleanup_data_dirs }}"
+      data_dirs: "{{ cleanup_data_dirs | dbfleet.upgrade.fleet('as_list') }}"
       remove_newer_data: "{{ cleanup_remove_newer_data }}"
       accept: "{{ fleet_accept | default([]) | dbfleet.upgrade.fleet('accepted_ids') }}"
   block:

@@ -124,16 +124,25 @@ def test_packages_are_read_once_each() -> None:
     ]
 
 
+def test_the_target_defaults_to_the_version_of_a_package_file():
+    facts = {**wish(package="x.deb", target_version="from-package"), "fleet_packages": {"new": {"version": "1.8.10"}}}
+    assert packages.packages(["a"], {"a": facts}, "auto") == [{"package": {"file": "x.deb"}, "version": ""}]
+    assert detection.plan_nodes(["a"], {"a": facts})[0]["target_version"] == "1.8.10"
+    facts["fleet_wish"]["package"] = {"repository": "influxdb"}
+    with pytest.raises(FleetError, match="fleet_target_version is not set"):
+        packages.packages(["a"], {"a": facts}, "auto")
+
+
 BOTH = {"deb": {"file": "x.deb"}, "rpm": {"file": "x.rpm"}}
 
 
 def test_each_node_gets_the_package_of_its_kind() -> None:
     hostvars = {"a": wish(package=BOTH, rollback_package={"file": "old.deb"})}
-    read = [{"item": one, "name": "influxdb"} for one in packages.packages(["a"], hostvars, "influxdb")]
+    read = [{"item": one, "path": one["package"]["file"]} for one in packages.packages(["a"], hostvars, "influxdb")]
     assert [one["item"]["package"]["file"] for one in read] == ["x.deb", "x.rpm", "old.deb"]
     for told, name in [("machine=1:2\n", "x.deb"), ("machine=1:2\npackages=rpm\nlocked\n", "x.rpm")]:
         found = packages.packages_of(read, hostvars["a"]["fleet_wish"], told)
-        assert [found[which]["item"]["package"]["file"] for which in ("new", "old")] == [name, "old.deb"]
+        assert found == {"new": {"path": name}, "old": {"path": "old.deb"}}
 
 
 def test_a_node_without_a_package_of_its_kind_is_named() -> None:
@@ -167,7 +176,7 @@ def test_a_path_that_moves_data_asks_for_no_package(path: str, moves: bool) -> N
 
 @pytest.mark.parametrize("missing", ["package", "target_version"])
 def test_a_host_that_does_not_say_what_it_wants_is_named(missing: str) -> None:
-    with pytest.raises(FleetError, match=f"fleet_{missing} is not set for a1"):
+    with pytest.raises(FleetError, match=f"fleet_{missing} is (not set|empty) for a1"):
         packages.packages(["a1"], {"a1": wish(**{missing: ""})}, "auto")
 
 

@@ -12,6 +12,7 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in_use, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import keep, make_room
@@ -210,3 +211,17 @@ def test_wrong_state_directory_loses_nothing(node):
     assert not node.clean(state_dir=node.path("absent"))["changed"]
     with pytest.raises(FleetError, match="absolute path"):
         node.clean(state_dir="state")
+
+
+def test_the_summary_needs_no_lock_and_counts_shared_blocks_apart(tmpdir):
+    node = Node(tmpdir)
+    node.write("state/lock", {"run_id": "r", "target": "1.13.0"})
+    node.write("state/stage/old.deb")
+    node.write("state/stage/old.deb.json", {"name": "influxdb", "version": "1.8.10-1"})
+    node.write("state/stage/deleted.deb.json", {"name": "influxdb", "version": "1.3.9-1"})
+    os.link(node.path(LIVE), node.path(BACKUP + "/1.tsm"))
+    with removal._exclusive(node.path("state")):
+        found = summarize(node.path("state"), [])
+    assert (found["lock_target"], len(found["unfinished"])) == ("1.13.0", 1)
+    assert found["staged"] == [{"name": "influxdb", "version": "1.8.10-1"}]
+    assert found["space"]["exclusive_bytes"] < 50000 < found["space"]["bytes"]
