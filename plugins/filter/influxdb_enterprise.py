@@ -39,6 +39,7 @@ _value:
 FUNCTIONS = {
     "_influxdb.arguments": ("files_of_service",),
     "_influxdb_enterprise.balancers": (
+        "balancer_names",
         "leaving",
         "left",
         "of_balancers",
@@ -80,6 +81,7 @@ FUNCTIONS = {
         "unknown_shards",
         "unproved",
     ),
+    "_influxdb_enterprise.peers": ("candidates", "peer_findings", "peers"),
     "_node.changes": (
         "downtime",
         "swaps",

@@ -150,11 +150,11 @@ def test_writes_that_wait_for_a_node_keep_all_others_in_service(lasting: Cluster
 
 MARKS = [
     pytest.param(task("influxdb", "Take the fingerprint"), id="stage"),
-    pytest.param(task("influxdb_enterprise", "Wait until all members know its release"), id="meta"),
+    pytest.param(task("influxdb_enterprise", "Wait until the cluster reports the node's version"), id="meta"),
     pytest.param("Wave 4 of 5", id="between"),
     pytest.param("data1  swap: ", id="swap"),
-    pytest.param(task("influxdb_enterprise", "Ask the other data nodes"), id="handoff"),
-    pytest.param(task("influxdb_enterprise", "Compare what the data node holds with what it was"), id="verify"),
+    pytest.param(task("influxdb_enterprise", "Poll the queues for this node"), id="handoff"),
+    pytest.param(task("influxdb_enterprise", "Compare the data node with its baseline"), id="verify"),
 ]
 
 
@@ -256,7 +256,7 @@ class Enterprise(Cluster):
         "",
         *(
             task("influxdb_enterprise", name)
-            for name in ("Go on when every node is stopped", "Wait until the meta nodes have a leader")
+            for name in ("Require that every node is stopped", "Wait until the meta nodes have a leader")
         ),
     ],
 )

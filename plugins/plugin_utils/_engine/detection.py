@@ -56,7 +56,7 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "moved": bool(node.get("moved")),
         "name": host,
-        "machine": facts.get("fleet_machine") or "",
+        "machine": facts["fleet_machine"] + node.get("instance", "") if facts.get("fleet_machine") else "",
         "cluster": str(node.get("cluster") or cluster_of(host, facts)),
         "rank": int(node.get("rank") or 0),
         "product": node.get("product") or "",

@@ -68,5 +68,10 @@ def left(balancers: Sequence[Facts], node: Facts) -> list[Facts]:
     return [one for one in balancers if _name(one) in node["out"]]
 
 
+def balancer_names(balancers: Sequence[Facts]) -> list[dict[str, str]]:
+    """Return the balancers without credentials, as loop items: Ansible prints those."""
+    return [_name(one) for one in balancers]
+
+
 def _name(balancer: Facts) -> dict[str, str]:
     return {key: balancer[key] for key in ("stats_url", "backend")}

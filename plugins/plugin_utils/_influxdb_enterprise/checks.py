@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     DATA,
     kept,
     member_in,
+    needs_joint_rollback,
     product,
     rewrites_metadata,
 )
@@ -30,9 +31,6 @@ SEVERITIES: Mapping[str, str] = dict.fromkeys(("shard-copies-missing", "shard-co
     "shard-unowned": "warning"
 }
 """All else that is wrong with a cluster is an error: with two nodes away at once it would stand still."""
-
-HANDOFF_SINCE = (1, 3)
-"""From this release on, what is kept for a data node is kept for each of its shards (InfluxDB Enterprise 1.3 release notes)."""
 
 CHECKS_KEYS = (1, 12)
 """From this release on, a node looks at the mode of its private key (InfluxDB 1.12.3, pkg/tlsconfig/certconfig.go)."""
@@ -90,7 +88,7 @@ def against_the_way_back(node: Facts) -> list[Finding]:
                 " The newer shards are moved beside the data folders (.dbfleet-aside)",
             )
         ]
-    if release(change["source"]) < HANDOFF_SINCE <= release(change["target"]):
+    if needs_joint_rollback(node, change["source"], change["target"]):
         return [
             finding(
                 "clients-write",

@@ -42,33 +42,51 @@ CONFIGURATIONS: Mapping[str, str] = {
 METADATA_SINCE = (1, 2)
 """InfluxDB Enterprise before this release does not read the metadata that later ones write (InfluxDB Enterprise 1.2, Upgrading)."""
 
+HANDOFF_SINCE = (1, 3)
+"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes)."""
+
 RANKS = 1000
 """Between two turns of a cluster there is room for so many values of fleet_rank."""
 
 
-def kind_of(seen: Facts) -> dict[str, Any]:
-    """Return what node_info saw of the one kind of node that a host is, with its kind. seen is its result for a meta and a data node.
+def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> dict[str, Any]:
+    """Select the meta or the data node from the result of node_info, and add the keys kind and combined.
 
-    A package of one's own may hold the programs of both: then the service counts that is there, and the process that runs.
+    A custom package may hold both binaries, so an existing service and a running process decide. On a combined host, which has
+    both nodes, instance (fleet_instance) selects one.
     """
-    looks = [{**seen["node"], "kind": META}, {**seen["node"], **seen["others"][0], "kind": DATA}]
-    found = [one for one in looks if one["package"]["installed"]]
-    for sign in (_has_service, _serves):
+    both = [{**seen["node"], "kind": META}, {**seen["node"], **seen["others"][0], "kind": DATA}]
+    if instance not in ("", META, DATA):
+        raise FleetError(f"fleet_instance is {instance!r}", "meta or data")
+    found = [one for one in both if one["package"]["installed"]]
+    for sign in (_has_service,) if instance else (_has_service, _serves):
         found = [one for one in found if sign(one)] or found
-    if len(found) == 1:
-        return found[0]
-    packages = " and ".join(dict.fromkeys(one["package"]["name"] for one in looks))
-    if found:
+    selected = [one for one in found if instance in ("", one["kind"])]
+    if not selected:
+        packages = " or ".join(dict.fromkeys(one["package"]["name"] for one in both if instance in ("", one["kind"])))
         raise FleetError(
-            f"The host is a meta node and a data node ({packages})",
-            "one of them",
-            "move the meta node to a host of its own; while one is changed, the other has to serve",
+            f"No {instance or 'meta or data'} node is installed, from {packages} or from an archive",
+            remedy="leave the host out of the run, or set influxdb_enterprise_package or influxdb_enterprise_service",
         )
-    raise FleetError(
-        f"Neither a meta node nor a data node is installed here ({packages})",
-        "the package of one of them",
-        "take the host out of the group, or set influxdb_enterprise_package to the name of its package",
-    )
+    # influxdb_enterprise_service names one service for both, so the other node may show only as a process.
+    combined = len(found) > 1 or (bool(instance) and all(one["processes"] for one in both))
+    if combined:
+        _require_separation(found, instance, state_dir)
+    return {**selected[0], "combined": combined}
+
+
+def _require_separation(found: Sequence[Facts], instance: str, state_dir: str) -> None:
+    if not instance or not state_dir.rstrip("/").endswith(instance):
+        raise FleetError(
+            "The host runs a meta node and a data node, which are upgraded separately",
+            "fleet_instance set to meta or data, and a fleet_state_dir that ends in that word",
+            'see "Hosts with both nodes" in docs/influxdb_enterprise.md',
+        )
+    names = [one["package"]["name"] for one in found if one["package"]["manager"] != "archive" and _serves(one)]
+    if len(set(names)) < len(names):
+        raise FleetError(
+            f"Both nodes belong to the package {names[0]}", "one package for each node, or an archive install"
+        )
 
 
 def _has_service(look: Facts) -> bool:
@@ -115,9 +133,10 @@ def _was_stopped_to_go_back(look: Facts) -> bool:
 
 
 def _settings(look: Facts, text: str, installed: str, path: str) -> dict[str, Any]:
-    if look["kind"] == DATA:
-        return influxdb_settings.settings(text, look["environment"], installed, path)
     found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), look["environment"], release(installed))
+    if look["kind"] == DATA:
+        settings = influxdb_settings.settings(text, look["environment"], installed, path)
+        return {**settings, "meta_https": found.flag((META, "meta-tls-enabled"), False)}
     certificate = found.text((META, "https-certificate"), "")
     return {
         "http": {
@@ -236,6 +255,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str
         "package_manager": node["package"]["manager"] or "",
         "binary": node["package"].get("binary", ""),
         "package": package_facts(package),
+        "instance": node["kind"] if node.get("combined") else "",
         "cluster": cluster,
         "compared_with_cluster": node["kind"] == DATA,
         "rank": -1 if node["resume"] else (turn if direction == "upgrade" else 2 - turn) * RANKS + rank,
@@ -276,6 +296,12 @@ def folders(node: Facts) -> list[str]:
 def rewrites_metadata(node: Facts, old: str, new: str) -> bool:
     """Say whether the release old does not read the metadata that the release new writes."""
     return product(node) == "influxdb_enterprise" and release(old) < METADATA_SINCE <= release(new)
+
+
+def needs_joint_rollback(node: Facts, old: str, new: str) -> bool:
+    """Return whether the old version cannot read the metadata or the hinted handoff queues of the new one."""
+    changes_queues = product(node) == "influxdb_enterprise" and release(old) < HANDOFF_SINCE <= release(new)
+    return changes_queues or rewrites_metadata(node, old, new)
 
 
 def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:

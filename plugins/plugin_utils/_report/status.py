@@ -101,6 +101,8 @@ def _uncompared(node: Facts, status: str, planned: Facts, plan: Facts | None) ->
     peers = [row for row in (plan["nodes"] if plan else []) if row["cluster"] == planned.get("cluster")]
     if any(row["state"] == "later" for row in peers):
         return "waiting", "The data is compared after the last node of the cluster, and the run paused before that node"
+    if any(one["id"] == "verification-deferred" for one in node["findings"]):
+        return "waiting", "The data is not verified yet; finish with a run on the whole cluster"
     hint = " A cluster's data is compared once all of its nodes run the same version." if len(peers) > 1 else ""
     return "rollback_unverified" if goes_back(plan) else "unverified", objection(node["fingerprint"]) + hint
 

@@ -17,6 +17,7 @@ fleet_plan: ""
 fleet_plan_only: false
 fleet_report_dir: "{{ '.' | realpath }}/fleet-report"
 fleet_cache_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/dbfleet"
+fleet_instance: ""
 fleet_state_dir: /var/lib/dbfleet
 fleet_verify_level: points
 fleet_swap_timeout: 3600

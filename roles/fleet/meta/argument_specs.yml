@@ -94,6 +94,11 @@ argument_specs:
         description: Folder on the controller for downloaded packages, and for what was read of any.
         type: str
         default: ~/.cache/dbfleet
+      fleet_instance:
+        description:
+          - Selects one node on a host that runs several, V(meta) or V(data) in an InfluxDB cluster. Each needs its own O(fleet_state_dir).
+        type: str
+        default: ""
       fleet_state_dir:
         description: Folder on the node for the lock, the journal, staged packages and copies. Only root can read it.
         type: path

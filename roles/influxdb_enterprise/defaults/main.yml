@@ -1,9 +1,10 @@
 ---
-# Described in meta/argument_specs.yml. What is empty is found on the node.
+# Described in meta/argument_specs.yml. Empty values are detected.
 influxdb_enterprise_package: ""
 influxdb_enterprise_service: ""
 influxdb_enterprise_config_path: ""
 influxdb_enterprise_host: ""
+influxdb_enterprise_meta_port: 8091
 influxdb_enterprise_delegate: localhost
 influxdb_enterprise_ca_path: ""
 influxdb_enterprise_validate_certs: true

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of clusters of InfluxDB Enterprise and InfluxDB Cluster, node by node
+  description: Rolling upgrade of InfluxDB Enterprise and InfluxDB Cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

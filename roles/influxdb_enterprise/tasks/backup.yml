@@ -1,21 +1,22 @@
 ---
-# In a large cluster the first look may be hours ago.
-- name: Ask the cluster
-  ansible.builtin.import_tasks: ask.yml
+# In a large cluster, preflight may have been hours ago.
+- name: Query the cluster
+  ansible.builtin.import_tasks: query_cluster.yml
 
-- name: See whether data nodes keep writes for others
-  ansible.builtin.import_tasks: handoff.yml
+- name: Query the hinted handoff queues
+  ansible.builtin.import_tasks: query_handoff.yml
 
-- name: Fail where something speaks against taking the node away now
+- name: Require a healthy cluster before the restart
   ansible.builtin.fail:
-    msg: "{{ __influxdb_enterprise_against | join('; ') }}"
-  when: __influxdb_enterprise_against | length > 0
+    msg: "{{ __influxdb_enterprise_blockers | join('; ') }}"
+  when: __influxdb_enterprise_blockers | length > 0
   vars:
     __influxdb_enterprise_found: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('preflight', fleet_plan_node.to,
-      __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_nodes, influxdb_enterprise_offer) }}"
-    __influxdb_enterprise_against: "{{ __influxdb_enterprise_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
+      __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, influxdb_enterprise_offer)
+      + influxdb_enterprise_peer_findings }}"
+    __influxdb_enterprise_blockers: "{{ __influxdb_enterprise_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
 
-- name: Note what was kept
+- name: Record the backup
   ansible.builtin.set_fact:
     fleet_backup:
       kind: "{{ influxdb_enterprise_backs_up | ternary('full', 'metadata') }}"
@@ -24,4 +25,4 @@
       files: "{{ __influxdb_enterprise_copies.files | length }}"
       verified: true
       snapshot: "{{ __influxdb_data.snapshot | default({}) if influxdb_uses_snapshot else {} }}"
-    fleet_phase_detail: "{{ __influxdb_enterprise_copies.files | length }} files copied; the cluster is whole"
+    fleet_phase_detail: configuration and metadata copied; the cluster is healthy

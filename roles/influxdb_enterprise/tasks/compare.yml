@@ -1,13 +1,13 @@
 ---
-- name: Compare what the data node holds with what it was
-  ansible.builtin.include_tasks: count.yml
+- name: Compare the data node with its baseline
+  ansible.builtin.include_tasks: data_node_step.yml
   vars:
-    influxdb_enterprise_count: compare_and_mark
-    influxdb_enterprise_counted: "{{ influxdb_enterprise_proof.host }}"
-    influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ influxdb_enterprise_proof.id }}"
+    influxdb_enterprise_step: compare_and_mark
+    influxdb_enterprise_step_host: "{{ influxdb_enterprise_baseline.host }}"
+    influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ influxdb_enterprise_baseline.id }}"
 
 - name: Record the comparison for that data node
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ __influxdb_comparison }}"
-  delegate_to: "{{ influxdb_enterprise_proof.host }}"
+  delegate_to: "{{ influxdb_enterprise_baseline.host }}"
   delegate_facts: true

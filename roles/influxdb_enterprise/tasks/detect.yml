@@ -1,5 +1,5 @@
 ---
-- name: Look at the package, the service and the processes of both kinds of node
+- name: Inspect the meta and data services
   dbfleet.upgrade.node_info:
     package: "{{ influxdb_enterprise_kinds.meta.package }}"
     program: "{{ influxdb_enterprise_kinds.meta.program }}"
@@ -9,36 +9,43 @@
     files: "{{ influxdb_enterprise_packaged_configs + [influxdb_enterprise_out_file] }}"
     state_dir: "{{ fleet_state_dir }}"
     wait: "{{ fleet_swap_timeout }}"
-  register: __influxdb_enterprise_seen
+  register: __influxdb_enterprise_node_info
 
-- name: See which kind it is
+- name: Select the meta or data node
   ansible.builtin.set_fact:
-    influxdb_enterprise_look: "{{ __influxdb_enterprise_seen | dbfleet.upgrade.influxdb_enterprise('kind_of') }}"
+    influxdb_enterprise_inspection: "{{ __influxdb_enterprise_node_info
+      | dbfleet.upgrade.influxdb_enterprise('kind_of', fleet_instance | default(''), fleet_state_dir) }}"
 
-- name: Read the configuration, where the service names another one
+- name: Read a configuration outside the default path
   ansible.builtin.slurp:
     src: "{{ influxdb_enterprise_served_config }}"
   register: __influxdb_enterprise_config
   no_log: true
-  when: __influxdb_enterprise_seen.files[influxdb_enterprise_served_config].content is not defined
+  when: __influxdb_enterprise_node_info.files[influxdb_enterprise_served_config].content is not defined
 
-- name: Note what is known of the node, for the others of its cluster too
+- name: Record the node's settings
   ansible.builtin.set_fact:
-    influxdb_enterprise_node: "{{ influxdb_enterprise_look | dbfleet.upgrade.influxdb_enterprise('configured',
-      __influxdb_enterprise_seen.files[influxdb_enterprise_served_config] if __influxdb_enterprise_config is skipped else __influxdb_enterprise_config,
-      influxdb_enterprise_served_config, influxdb_enterprise_address, __influxdb_enterprise_seen.files[influxdb_enterprise_out_file]) }}"
+    influxdb_enterprise_node: "{{ influxdb_enterprise_inspection | dbfleet.upgrade.influxdb_enterprise('configured',
+      __influxdb_enterprise_node_info.files[influxdb_enterprise_served_config] if __influxdb_enterprise_config is skipped else __influxdb_enterprise_config,
+      influxdb_enterprise_served_config, influxdb_enterprise_address, __influxdb_enterprise_node_info.files[influxdb_enterprise_out_file])
+      | dbfleet.upgrade.influxdb_enterprise('in_cluster', {}, [inventory_hostname, influxdb_enterprise_address]) }}"
+    influxdb_enterprise_peers: []
     influxdb_enterprise_offer: "{{ fleet_packages.new }}"
 
-- name: Ask the cluster
-  ansible.builtin.import_tasks: ask.yml
+- name: Find the members outside this run
+  ansible.builtin.include_tasks: find_peers.yml
+  when: influxdb_enterprise_candidates | length > 0
 
-- name: Note what was detected
+- name: Query the cluster
+  ansible.builtin.import_tasks: query_cluster.yml
+
+- name: Record the node and its membership
   ansible.builtin.set_fact:
     influxdb_enterprise_node: "{{ __influxdb_enterprise_node }}"
-    # Until the checks find something.
+    # Preflight may change these.
     influxdb_unproved: {}
     influxdb_uses_snapshot: false
-    fleet_unprotected_conffiles: "{{ __influxdb_enterprise_seen.node.unprotected_conffiles }}"
+    fleet_unprotected_conffiles: "{{ __influxdb_enterprise_node_info.node.unprotected_conffiles }}"
     fleet_kept: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('kept') }}"
     fleet_node: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('summary', influxdb_enterprise_offer, fleet_cluster, fleet_rank | int,
       hostvars['localhost'].fleet_run.direction) }}"

@@ -1,5 +1,5 @@
 ---
-- name: Find the package of the old release
+- name: Find the rollback package
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_enterprise_node.package.name }}"
     binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -9,27 +9,27 @@
   register: __influxdb_enterprise_old
 
 - name: Prepare the baseline for verifying the rollback of a data node
-  ansible.builtin.include_tasks: count.yml
+  ansible.builtin.include_tasks: data_node_step.yml
   vars:
-    influxdb_enterprise_count: baseline_rollback
-    influxdb_enterprise_counted: "{{ inventory_hostname }}"
+    influxdb_enterprise_step: baseline_rollback
+    influxdb_enterprise_step_host: "{{ inventory_hostname }}"
     # While versions are mixed only metadata queries are reliable, and some rollbacks restore the earlier metadata.
     influxdb_renews_fingerprint: "{{ influxdb_uses_snapshot and not influxdb_enterprise_rewritten }}"
   when: influxdb_enterprise_node.kind == 'data'
 
-- name: Stop all nodes of a cluster that goes back at once
-  ansible.builtin.include_tasks: stop.yml
+- name: Stop a cluster whose nodes roll back together
+  ansible.builtin.include_tasks: stop_cluster.yml
   when: influxdb_enterprise_at_once
 
-- name: Put the old release back
-  ansible.builtin.include_tasks: aside.yml
+- name: Restore the old version
+  ansible.builtin.include_tasks: change_drained.yml
   vars:
-    influxdb_enterprise_change: back
+    influxdb_enterprise_change: rollback_in_order
 
-- name: Wait until the cluster has taken the node in again
-  ansible.builtin.include_tasks: settle.yml
+- name: Wait for the node to rejoin the cluster
+  ansible.builtin.include_tasks: wait_for_rejoin.yml
   vars:
     influxdb_enterprise_wanted: "{{ fleet_plan_node.from }}"
 
-- name: Prove that nothing is lost
-  ansible.builtin.include_tasks: prove.yml
+- name: Verify the data
+  ansible.builtin.include_tasks: verify_data.yml

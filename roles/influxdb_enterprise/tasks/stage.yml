@@ -1,18 +1,18 @@
 ---
-- name: Put a node back into the balancers that a run which died took out, and did not change
-  ansible.builtin.include_tasks: serve.yml
+- name: Undo the drain of an interrupted run
+  ansible.builtin.include_tasks: undrain.yml
   when:
     - influxdb_enterprise_node.out | length > 0
     - influxdb_enterprise_node.resume is none
 
-- name: Settle what an earlier change left unproved
+- name: Record the verdict of an unverified earlier change
   ansible.builtin.include_role:
     name: dbfleet.upgrade.influxdb
     tasks_from: settle
     rolespec_validate: false
   when: influxdb_unproved | length > 0
 
-- name: Stage both releases
+- name: Stage the new and the rollback package
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: packages
@@ -23,36 +23,32 @@
       from: "{{ influxdb_enterprise_node.version }}"
       sha256: "{{ influxdb_enterprise_offer.sha256 | default('') }}"
 
-# While data nodes have different releases, as a run leaves them that was cut off, some answers of a cluster lack something. What was counted
-# before that run counts then.
-- name: See whether all data nodes have one release
-  ansible.builtin.set_fact:
-    influxdb_enterprise_is_uniform: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('started_uniform') }}"
-
-- name: Copy configuration, unit and environment files and the metadata folder
+# Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline.
+- name: Copy configuration, unit and environment files and the metadata directory
   dbfleet.upgrade.node_copies:
     paths: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('files_of_service') }}"
     dest: "{{ influxdb_enterprise_backup_dir }}/files"
-    attempt: "{{ hostvars['localhost'].fleet_run.id if influxdb_enterprise_node.resume is none and influxdb_enterprise_is_uniform else omit }}"
+    attempt: "{{ hostvars['localhost'].fleet_run.id if influxdb_enterprise_node.resume is none
+      and influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('started_uniform') else omit }}"
   register: __influxdb_enterprise_copies
 
 - name: Back up the data of the cluster
-  ansible.builtin.include_tasks: data.yml
+  ansible.builtin.include_tasks: backup_cluster.yml
   when:
     - influxdb_enterprise_backs_up
     - influxdb_enterprise_node.resume is none
   vars:
     influxdb_enterprise_data_dir: "{{ influxdb_enterprise_backup_dir }}/data"
-    influxdb_enterprise_is_trial: false
+    influxdb_enterprise_check_only: false
 
-- name: See whether it was counted what the cluster holds
+- name: Check for an existing baseline
   ansible.builtin.stat:
     path: "{{ influxdb_enterprise_backup_dir }}/fingerprint.json"
-  register: __influxdb_enterprise_counted
+  register: __influxdb_enterprise_fingerprint
 
 - name: Save the baseline of a data node, or find that of an interrupted run
-  ansible.builtin.include_tasks: count.yml
+  ansible.builtin.include_tasks: data_node_step.yml
   vars:
-    influxdb_enterprise_count: "{{ 'snapshots' if __influxdb_enterprise_counted.stat.exists else 'baseline' }}"
-    influxdb_enterprise_counted: "{{ inventory_hostname }}"
+    influxdb_enterprise_step: "{{ 'snapshots' if __influxdb_enterprise_fingerprint.stat.exists else 'baseline' }}"
+    influxdb_enterprise_step_host: "{{ inventory_hostname }}"
   when: influxdb_enterprise_node.kind == 'data'

@@ -1,5 +1,5 @@
 ---
-- name: Change the release
+- name: Change the version
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
     binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -13,7 +13,7 @@
     put_back: "{{ __influxdb_enterprise_former | ternary('always', 'if_needed') }}"
     stop_first: "{{ __influxdb_enterprise_former }}"
     folders: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('folders') }}"
-    # The unit of 1.8.7 and later waits for an answer at the packaged address, and systemd ends a start that takes long.
+    # The unit of 1.8.7 and later polls the default address, and systemd aborts a slow start.
     keep_unit: true
     storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
     left_by_new: "{{ influxdb_enterprise_added }}"
@@ -25,9 +25,9 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_enterprise_swap
   vars:
-    # The old release reads nothing but its own metadata.
+    # The old version cannot read the new metadata.
     __influxdb_enterprise_former: "{{ influxdb_enterprise_node.kind == 'meta' and influxdb_enterprise_rewritten }}"
 
-- name: Note how the change went
+- name: Record the change
   ansible.builtin.set_fact:
     fleet_swap: "{{ __influxdb_enterprise_swap }}"

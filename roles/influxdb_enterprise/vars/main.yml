@@ -12,36 +12,45 @@ influxdb_enterprise_kinds:
 influxdb_enterprise_packaged_configs: [/etc/influxdb/influxdb-meta.conf, /etc/influxdb/influxdb.conf]
 
 influxdb_enterprise_address: "{{ influxdb_enterprise_host or ansible_host | default(inventory_hostname) }}"
-influxdb_enterprise_served_config: "{{ influxdb_enterprise_config_path or (influxdb_enterprise_look | dbfleet.upgrade.influxdb_enterprise('config_path')) }}"
+influxdb_enterprise_served_config: "{{ influxdb_enterprise_config_path or (influxdb_enterprise_inspection
+  | dbfleet.upgrade.influxdb_enterprise('config_path')) }}"
 influxdb_enterprise_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 
-# The balancers that send the node requests: those of data nodes do.
-influxdb_enterprise_behind: "{{ influxdb_enterprise_balancers if influxdb_enterprise_look.kind == 'data' else [] }}"
-# Which of them a run took it out of. While the file is there, it is out.
+# Only data nodes are behind load balancers.
+influxdb_enterprise_node_balancers: "{{ influxdb_enterprise_balancers
+  | dbfleet.upgrade.fleet('as_list') if influxdb_enterprise_inspection.kind == 'data' else [] }}"
+# The drain marker lists the load balancers in which a run drained the node.
 influxdb_enterprise_out_file: "{{ fleet_state_dir }}/influxdb_enterprise_out.json"
-# Whether this is the node that has a backup made of all data.
+# The meta leader takes the full backup.
 influxdb_enterprise_backs_up: "{{ influxdb_enterprise_backup == 'full' and influxdb_enterprise_node.leads }}"
-# What balancers.yml and data.yml do, unless they are told otherwise.
-influxdb_enterprise_asked: "{{ influxdb_enterprise_behind }}"
+# Defaults of balancers.yml and backup_cluster.yml.
+influxdb_enterprise_selected_balancers: "{{ influxdb_enterprise_node_balancers }}"
 influxdb_enterprise_state: drain
-influxdb_enterprise_is_trial: true
-# One whose change failed or was cut off is out already. Where all nodes change at once, there is no other for the requests.
-influxdb_enterprise_leaves: "{{ influxdb_enterprise_behind | length > 0 and not influxdb_enterprise_at_once and not fleet_failure
+influxdb_enterprise_check_only: true
+# A failed or interrupted node is already drained. If all nodes change at once, none can take over the requests.
+influxdb_enterprise_drains: "{{ influxdb_enterprise_node_balancers | length > 0 and not influxdb_enterprise_at_once and not fleet_failure
   and hostvars['localhost'].fleet_run.direction != 'recover' }}"
 
-# The nodes of the cluster that were looked at, this one first.
+# The cluster's nodes in this run, this one first.
 influxdb_enterprise_nodes: "{{ influxdb_enterprise_hosts | dbfleet.upgrade.influxdb_enterprise('nodes', hostvars) }}"
-influxdb_enterprise_hosts: "{{ inventory_hostname | dbfleet.upgrade.fleet('members', hostvars, groups[fleet_group | default('all')]) }}"
+influxdb_enterprise_hosts: "{{ influxdb_enterprise_inventory | select('in', hostvars['localhost'].fleet_asked_hosts | default(groups.all)) | list }}"
+influxdb_enterprise_inventory: "{{ inventory_hostname | dbfleet.upgrade.fleet('members', hostvars, groups[fleet_group | default('all')]) }}"
+# Health gates also cover the members outside this run (peers).
+influxdb_enterprise_members: "{{ influxdb_enterprise_nodes + influxdb_enterprise_peers }}"
+influxdb_enterprise_candidates: "{{ influxdb_enterprise_inventory
+  | dbfleet.upgrade.influxdb_enterprise('candidates', hostvars, influxdb_enterprise_hosts, influxdb_enterprise_meta_port | int) }}"
+influxdb_enterprise_peer_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('peer_findings', __influxdb_enterprise_cluster,
+  influxdb_enterprise_peers, fleet_target_version, hostvars['localhost'].fleet_run.direction, influxdb_enterprise_backup) }}"
 
-# Whether all nodes of the cluster change at once, as on the way back from a release that writes what the old one does not read.
+# Some rollbacks change all nodes at once.
 influxdb_enterprise_at_once: "{{ hostvars['localhost'].fleet_planning.plan | dbfleet.upgrade.fleet('turn', inventory_hostname) | length > 1 }}"
 influxdb_enterprise_rewritten: "{{ influxdb_enterprise_node
   | dbfleet.upgrade.influxdb_enterprise('rewrites_metadata', fleet_plan_node.from, fleet_plan_node.to) }}"
-# What the new release adds to the data of a node, and the old one would misread.
+# Files that the new version creates and the old one would misread.
 influxdb_enterprise_added: "{{ influxdb_enterprise_node
   | dbfleet.upgrade.influxdb_enterprise('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
 
-influxdb_enterprise_standing: >-
-  The node stays on {{ fleet_plan_node.to }}, and all others as they are; the cluster serves. Mend the cause and run again, which goes on from here,
-  or take the cluster back with the playbook dbfleet.upgrade.rollback.{{
-  ' Until then, its balancers send it no requests.' if influxdb_enterprise_node.out else '' }}
+influxdb_enterprise_failure_advice: >-
+  The node stays on {{ fleet_plan_node.to }} and no further node is changed. Fix the cause and run again to resume,
+  or run the playbook dbfleet.upgrade.rollback.{{
+  ' Until then, the node stays drained.' if influxdb_enterprise_node.out else '' }}

@@ -1,24 +1,23 @@
 ---
 argument_specs:
   main:
-    short_description: Copy shards until each has as many copies as its retention policy wants
+    short_description: Copy shards until each has the replication factor of its retention policy
     description:
-      - For all hosts of the clusters, meta and data nodes. They are asked with the variables that they have for
-        P(dbfleet.upgrade.influxdb_enterprise#role), and logged in to only to see how much room there is.
+      - Run it on all meta and data nodes. It uses the connection variables of P(dbfleet.upgrade.influxdb_enterprise#role).
     author: dbfleet contributors
     options:
       influxdb_rebalance_remove:
-        description: Also move shards from full data nodes to empty ones, and remove copies that no retention policy wants.
+        description: Also move shards from full data nodes to empty ones, and remove surplus replicas.
         type: bool
         default: false
       influxdb_rebalance_truncate:
         description:
-          - Close the current shards where later ones would have more copies, or where a data node has no shard yet.
+          - Truncate the current shards if new ones would have more replicas, or if a data node has no shard yet.
           - Future-dated points block this. Set it to V(false) then, or add C(future-points) to C(fleet_accept).
         type: bool
         default: true
       influxdb_rebalance_wait:
-        description: Seconds to wait for shards that cannot be copied yet. After that the run ends well, and the next one goes on.
+        description: Seconds to wait for shards that cannot be copied yet. After that the run succeeds, and the next one continues.
         type: int
         default: 0
       influxdb_rebalance_copies:
@@ -30,11 +29,11 @@ argument_specs:
         type: bool
         default: true
       influxdb_rebalance_data_dir:
-        description: Folder of the data on the data nodes (C(dir) in C([data])).
+        description: Data directory of the data nodes (C(dir) in C([data])).
         type: path
         default: /var/lib/influxdb/data
       influxdb_rebalance_ssl:
-        description: Whether the meta nodes speak HTTPS. What data nodes speak, they tell.
+        description: Whether the meta nodes use HTTPS. For data nodes this is detected.
         type: bool
         default: false
       influxdb_rebalance_method:

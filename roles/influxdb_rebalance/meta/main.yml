@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Shards of a cluster of InfluxDB, spread over its data nodes
+  description: Rebalance the shards of an InfluxDB cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

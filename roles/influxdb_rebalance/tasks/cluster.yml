@@ -5,8 +5,8 @@
   vars:
     ansible_become: false
   block:
-    # The inventory does not tell meta nodes from data nodes, so all are asked.
-    - name: Ask the meta nodes who is a member
+    # The inventory does not distinguish meta nodes from data nodes, so all are queried.
+    - name: Query the cluster members
       dbfleet.upgrade.influxdb_cluster_info:
         meta_nodes: "{{ influxdb_rebalance_hosts | dbfleet.upgrade.influxdb_rebalance('addresses', hostvars) }}"
         ssl: "{{ influxdb_rebalance_ssl }}"
@@ -19,27 +19,27 @@
         shards: false
       register: __influxdb_rebalance_cluster
 
-    - name: Plan
-      ansible.builtin.include_tasks: spread.yml
+    - name: Plan the rebalance
+      ansible.builtin.include_tasks: rebalance.yml
       vars:
-        influxdb_rebalance_is_trial: true
+        influxdb_rebalance_check_only: true
 
     - name: Show the plan
       ansible.builtin.debug:
-        msg: "{{ __influxdb_rebalance_spread | dbfleet.upgrade.influxdb_rebalance('planned') }}"
+        msg: "{{ __influxdb_rebalance_result | dbfleet.upgrade.influxdb_rebalance('planned') }}"
 
-    - name: Spread the shards
-      ansible.builtin.include_tasks: spread.yml
+    - name: Apply the plan
+      ansible.builtin.include_tasks: rebalance.yml
       when: not ansible_check_mode
 
-    - name: Tell what is left
+    - name: Show the remaining steps
       ansible.builtin.debug:
-        msg: "{{ __influxdb_rebalance_spread | dbfleet.upgrade.influxdb_rebalance('outcome') }}"
+        msg: "{{ __influxdb_rebalance_result | dbfleet.upgrade.influxdb_rebalance('outcome') }}"
       when: not ansible_check_mode
 
-    - name: Fail where a shard lacks copies for want of room
+    - name: Require disk space for every replica
       ansible.builtin.fail:
         msg: >-
-          No data node has room for more copies of the shards {{ __influxdb_rebalance_spread.without_room[:10] | join(', ') }}.
-          What to do: add a data node or larger disks, or have the retention policies want fewer copies.
-      when: __influxdb_rebalance_spread.without_room | length > 0
+          No data node has disk space for more replicas of these shards: {{ __influxdb_rebalance_result.without_room[:10] | join(', ') }}.
+          What to do: add a data node or larger disks, or lower the replication factor.
+      when: __influxdb_rebalance_result.without_room | length > 0

@@ -1,5 +1,5 @@
 ---
-- name: See how much room there is for data
+- name: Measure free disk space
   ansible.builtin.command:
     argv: [df, -P, -k, "{{ influxdb_rebalance_data_dir }}"]
   register: influxdb_rebalance_disk
@@ -7,6 +7,6 @@
   changed_when: false
   failed_when: false
 
-- name: Rebalance the cluster, on behalf of all of its nodes
+- name: Rebalance each cluster once
   ansible.builtin.include_tasks: cluster.yml
   when: inventory_hostname == influxdb_rebalance_hosts[0]

@@ -1,8 +1,8 @@
 ---
-# What spread.yml does, unless it is told otherwise.
-influxdb_rebalance_is_trial: false
+# Default of rebalance.yml.
+influxdb_rebalance_check_only: false
 
-# The nodes of this host's cluster. They are asked as the variables of the first of them say, which does it for all.
+# The nodes of this host's cluster. The first one runs the rebalance, with its own variables.
 influxdb_rebalance_hosts: "{{ ansible_play_hosts_all | dbfleet.upgrade.influxdb_rebalance('hosts_of', hostvars, fleet_cluster | default('')) }}"
 influxdb_rebalance_data_nodes: "{{ __influxdb_rebalance_cluster
   | dbfleet.upgrade.influxdb_rebalance('endpoints', influxdb_rebalance_hosts, hostvars) }}"

@@ -1,10 +1,10 @@
 ---
-# Looks for writes that data nodes keep for others; the answer is in __influxdb_enterprise_handoff, a refusal too. It looks again for a while where
-# all members are there, and with the number of a member in influxdb_enterprise_awaited until nothing is kept for that one any more.
-- name: See whether data nodes keep writes for others
+# Registers __influxdb_enterprise_handoff, also on failure. Retries while queues drain in a healthy cluster, or until the queues for
+# the member id in influxdb_enterprise_awaited are empty.
+- name: Query the hinted handoff queues
   dbfleet.upgrade.influxdb_hinted_handoff_info:
-    data_nodes: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('addresses', 'data') }}"
-    ssl: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('speaks_https', 'data') }}"
+    data_nodes: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('addresses', 'data') }}"
+    ssl: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('speaks_https', 'data') }}"
     validate_certs: "{{ influxdb_enterprise_validate_certs }}"
     ca_path: "{{ influxdb_enterprise_ca_path or omit }}"
     username: "{{ influxdb_enterprise_admin_user or omit }}"

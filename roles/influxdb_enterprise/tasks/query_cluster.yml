@@ -1,11 +1,11 @@
 ---
-# Asks the leader of the meta nodes; the answer is in __influxdb_enterprise_cluster, a refusal too. With a release in influxdb_enterprise_awaited,
-# it asks until all members know that this node has it; with an empty one, until there is a leader.
-- name: Ask the meta nodes for members and shards
+# Registers __influxdb_enterprise_cluster, also on failure. If influxdb_enterprise_awaited is a version, retries until the cluster is
+# healthy and this node runs it; if it is empty, until there is a leader.
+- name: Query members and shards
   dbfleet.upgrade.influxdb_cluster_info:
-    meta_nodes: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('addresses', 'meta') }}"
-    ssl: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('speaks_https', 'meta') }}"
-    data_nodes: "{{ influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('endpoints') }}"
+    meta_nodes: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('addresses', 'meta') }}"
+    ssl: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('speaks_https', 'meta') }}"
+    data_nodes: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('endpoints') }}"
     validate_certs: "{{ influxdb_enterprise_validate_certs }}"
     ca_path: "{{ influxdb_enterprise_ca_path or omit }}"
     username: "{{ influxdb_enterprise_admin_user or omit }}"

@@ -1,6 +1,5 @@
 ---
-# Copies and moves shards, or only says which; the answer is in __influxdb_rebalance_spread.
-- name: Spread the shards over the data nodes
+- name: Rebalance the shards
   dbfleet.upgrade.influxdb_cluster_rebalance:
     meta_nodes: "{{ __influxdb_rebalance_cluster | dbfleet.upgrade.influxdb_rebalance('meta_nodes') }}"
     ssl: "{{ influxdb_rebalance_ssl }}"
@@ -20,6 +19,6 @@
     truncate: "{{ influxdb_rebalance_truncate }}"
     copies: "{{ influxdb_rebalance_copies }}"
     wait: "{{ influxdb_rebalance_wait }}"
-  check_mode: "{{ influxdb_rebalance_is_trial or ansible_check_mode }}"
-  register: __influxdb_rebalance_spread
-  changed_when: __influxdb_rebalance_spread is changed and (ansible_check_mode or not influxdb_rebalance_is_trial)
+  check_mode: "{{ influxdb_rebalance_check_only or ansible_check_mode }}"
+  register: __influxdb_rebalance_result
+  changed_when: __influxdb_rebalance_result is changed and (ansible_check_mode or not influxdb_rebalance_check_only)

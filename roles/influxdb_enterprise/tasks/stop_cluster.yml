@@ -1,5 +1,5 @@
 ---
-# Where the old release does not read what the new one wrote, none of both may see a node of the other.
+# The old version cannot read what the new one writes, so the two must not run at the same time.
 - name: Stop all nodes of the cluster
   block:
     - name: Stop the service
@@ -7,11 +7,11 @@
         name: "{{ influxdb_enterprise_node.service.name }}"
         state: stopped
 
-    - name: Say how far the node is
+    - name: Record that the node is stopped
       ansible.builtin.set_fact:
         fleet_steps: "{{ fleet_steps + ['stopped'] }}"
 
-    - name: Go on when every node is stopped
+    - name: Require that every node is stopped
       ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: together
@@ -19,11 +19,11 @@
       vars:
         fleet_step: stopped
   rescue:
-    - name: Start the new release again
+    - name: Restart the new version
       ansible.builtin.service:
         name: "{{ influxdb_enterprise_node.service.name }}"
         state: started
 
-    - name: Say why
+    - name: Report the failure
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ fleet_plan_node.to }} was started again."

@@ -1,6 +1,6 @@
 ---
-# What the new release added and the old one would misread is in influxdb_enterprise_left.
-- name: Put the old release back
+# influxdb_enterprise_unreadable lists the files that the old version would misread.
+- name: Restore the old version
   dbfleet.upgrade.node_swap:
     state: restored
     binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -8,7 +8,7 @@
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_enterprise_node.service.name }}"
     storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
-    left_by_new: "{{ influxdb_enterprise_left }}"
+    left_by_new: "{{ influxdb_enterprise_unreadable }}"
     stop_first: "{{ influxdb_enterprise_rewritten }}"
     rollback_package: "{{ __influxdb_enterprise_old | dbfleet.upgrade.fleet('swap_package') }}"
     snapshot: "{{ (influxdb_enterprise_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
@@ -18,6 +18,6 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_enterprise_swap
 
-- name: Note how the way back went
+- name: Record the rollback
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb_enterprise('swaps', __influxdb_enterprise_swap) }}"

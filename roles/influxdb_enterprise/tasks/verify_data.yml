@@ -1,16 +1,16 @@
 ---
 # A meta node must know the same members as before. The last data node runs the verification of every data node.
-- name: Compare the members that a meta node knows with those that there were
+- name: Compare the member list with the one from before
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('proved', __influxdb_enterprise_cluster) }}"
   when: influxdb_enterprise_node.kind == 'meta'
 
-- name: Compare what each data node holds with what it was
+- name: Verify every data node in the run
   ansible.builtin.include_tasks: compare.yml
   loop: "{{ influxdb_enterprise_hosts | dbfleet.upgrade.influxdb_enterprise('to_prove', hostvars, hostvars['localhost'].fleet_planning.plan) }}"
   loop_control:
-    loop_var: influxdb_enterprise_proof
-    label: "{{ influxdb_enterprise_proof.host }}"
+    loop_var: influxdb_enterprise_baseline
+    label: "{{ influxdb_enterprise_baseline.host }}"
   when:
     - influxdb_enterprise_node.kind == 'data'
     - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')

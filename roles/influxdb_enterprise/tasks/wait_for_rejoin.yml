@@ -1,0 +1,30 @@
+---
+- name: Wait until the cluster reports the node's version
+  ansible.builtin.include_tasks: query_cluster.yml
+  vars:
+    influxdb_enterprise_awaited: "{{ influxdb_enterprise_wanted }}"
+
+- name: Require a healthy cluster with that version
+  ansible.builtin.fail:
+    msg: "{{ __influxdb_enterprise_problem }}"
+  when: __influxdb_enterprise_problem | length > 0
+  vars:
+    __influxdb_enterprise_problem: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('not_settled', influxdb_enterprise_node,
+      influxdb_enterprise_wanted) }}"
+
+- name: Wait for hinted handoff
+  when: influxdb_enterprise_node.kind == 'data'
+  block:
+    - name: Poll the queues for this node
+      ansible.builtin.include_tasks: query_handoff.yml
+      vars:
+        influxdb_enterprise_awaited: "{{ (__influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('member_in', influxdb_enterprise_node)).id }}"
+
+    - name: Require empty queues
+      ansible.builtin.fail:
+        msg: "{{ __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('not_drained') }}"
+      when: __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('not_drained') | length > 0
+
+- name: Return the node to the load balancers
+  ansible.builtin.include_tasks: undrain.yml
+  when: influxdb_enterprise_node.out | length > 0

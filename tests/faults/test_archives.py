@@ -1,0 +1,219 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Archive installs with real binaries, production-shaped data and authentication.
+
+DBFLEET_BINARIES names a directory with one subdirectory of binaries for each version used here. For the repeated upgrades, keep the
+CPUs busy meanwhile.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tarfile
+from pathlib import Path
+
+import pytest
+import yaml
+from conftest import LAB, Fleet
+from test_resume import frozen_swap, kill_swap, wait_for_workers
+
+from dbfleet_lab import production
+from dbfleet_lab.fixture import ADMIN
+from dbfleet_lab.influx import Influx
+from dbfleet_lab.meta import MetaNode
+from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.shell import wait_until
+
+pytestmark = pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real binaries")
+
+OLD, NEW = "1.8.10-c1.1.2", "1.8.11-c1.2.0"
+HOSTS = ("influx1", "influx2", "influx3")
+COMBINED = HOSTS[:2]
+UNIT = "[Service]\nUser=nobody\nExecStart=/usr/local/bin/{0} -config /opt/{0}.conf"
+DATA = """
+[meta]
+dir = "/srv/db/client"
+{auth}
+[data]
+dir = "/srv/db/data"
+wal-dir = "/srv/db/wal"
+cache-snapshot-write-cold-duration = "5s"
+query-log-enabled = false
+[http]
+auth-enabled = true
+log-enabled = false
+[monitor]
+store-enabled = false
+"""
+HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"'
+META = '[meta]\ndir = "/srv/db/meta"\n#auth-enabled = true\ninternal-shared-secret = "lab"'
+
+
+def pack(directory, name, version, inside="usr/bin"):
+    """Pack binaries as the vendors do: below usr/bin, or at the top for a static build."""
+    path = directory / f"{name}_{version}_linux_amd64.tar.gz"
+    if not path.exists():
+        with tarfile.open(path, "w:gz", compresslevel=1) as archive:
+            archive.add(Path(os.environ["DBFLEET_BINARIES"], version), f"./{name}-{version}-1/{inside}")
+    return path
+
+
+def unpack(one, host, archive):
+    script = "tar xzC /opt && ln -s /opt/influxdb-* /opt/db && ln -s /opt/db/usr/bin/* /usr/local/bin && install -do nobody /srv/db"
+    subprocess.run([LAB, "exec", one.name, host, "--", "sh", "-c", script], input=archive.read_bytes(), check=True)
+
+
+def start(one, host, service, binary, config):
+    one.sh(
+        host,
+        f"echo 'reporting-disabled = true\n{config}' > /opt/{binary}.conf;"
+        f" echo '{UNIT.format(binary)}' > /etc/systemd/system/{service}.service; systemctl daemon-reload; systemctl start {service}",
+    )
+
+
+def binaries(one, host):
+    return one.sh(host, "cksum /opt/db/usr/bin/*; stat -c '%N %a %U' /opt/db/usr/bin/* /usr/local/bin/*")
+
+
+def succeeded(run):
+    assert run.code == 0, run.text[-4000:]
+    return run
+
+
+def test_oss_is_rehearsed_upgraded_rolled_back_and_cleaned_up(fleet, tmp_path):
+    one = fleet(
+        *("--version", "none", "--nodes", "1"),
+        influxdb_admin_user=ADMIN[0],
+        influxdb_admin_password=ADMIN[1],
+        fleet_target_version="1.12.4",
+        fleet_package={"file": str(pack(tmp_path, "influxdb", "1.12.4", ""))},
+    )
+    unpack(one, "influx1", pack(tmp_path, "influxdb", "1.8.10"))
+    start(one, "influx1", "influxdb", "influxd", DATA.format(auth=""))
+    server = Influx(one.address("influx1"), ADMIN)
+    server.wait(60)
+    model, before = production.load(server), binaries(one, "influx1")
+    succeeded(one.run(playbook="rehearse"))
+    assert binaries(one, "influx1") == before
+
+    with Clients(server, model):
+        frozen, run = frozen_swap(one, "install"), one.start()
+        wait_until("the installation begins", lambda: frozen.poll() is not None or run.process.poll() is not None)
+        assert run.process.poll() is None, run.text[-4000:]
+        run.kill()
+        kill_swap(one, frozen, "install")
+        wait_for_workers(one)
+        succeeded(one.run())
+    assert (server.wait(), production.differences(server, model)) == ("1.12.4", [])
+
+    succeeded(one.run(playbook="rollback", fleet_hosts="all"))
+    assert (server.wait(), production.differences(server, model)) == ("1.8.10", [])
+    succeeded(one.run(playbook="cleanup"))
+    assert one.sh("influx1", "find /var/lib/dbfleet -name '*.tar.gz'") == ""
+    assert binaries(one, "influx1") == before
+
+
+class Replicated(Influx):
+    def query(self, statement, tolerate=None, **parameters):
+        return super().query(statement.replace("REPLICATION 1", "REPLICATION 2"), tolerate, **parameters)
+
+    def _call(self, method, path, parameters, body=b""):
+        return super()._call(method, path, {**parameters, "consistency": "all"}, body)
+
+
+class Cluster(Fleet):
+    """Two hosts with a meta and a data node each, and one with a meta node."""
+
+    playbook = "influxdb_enterprise"
+
+    def provision(self):
+        self._write_inventory()
+        self.variables.update(
+            influxdb_enterprise_admin_user=ADMIN[0],
+            influxdb_enterprise_admin_password=ADMIN[1],
+            fleet_target_version="1.2.0",
+            fleet_package={"file": str(pack(self.folder, "influxdb-cluster", NEW))},
+        )
+        meta = MetaNode(self.address("influx1-meta"))
+        for host in HOSTS:
+            unpack(self, host, pack(self.folder, "influxdb-cluster", OLD))
+            self.sh(host, "cp -a /opt/db/usr/bin /opt/old")
+            start(self, host, "influxdb-meta", "influxd-meta", f'hostname = "{host}"\n{META}')
+            meta.join(f"{host}:8091")
+        for host in COMBINED:
+            config = DATA.format(auth='meta-auth-enabled = true\nmeta-internal-shared-secret = "lab"')
+            start(self, host, "influxdb", "influxd", f'hostname = "{host}"\n{config}{HANDOFF}')
+            meta.add_data(f"{host}:8088")
+        wait_until("all members report a version", meta.is_whole, 120)
+        self.model = production.load(Replicated(self.address("influx1-data"), ADMIN))
+        for host in HOSTS:  # meta nodes can require authentication only once an administrator exists
+            self.sh(host, "sed -i s/^#// /opt/influxd-meta.conf; sleep 2; systemctl restart influxdb-meta")
+
+    def _write_inventory(self):
+        group = yaml.safe_load(self.inventory.read_text())["influxdb"]
+        nodes = [(host, "meta") for host in HOSTS] + [(host, "data") for host in COMBINED]
+        group["hosts"] = {f"{host}-{kind}": {**group["hosts"][host], "fleet_instance": kind} for host, kind in nodes}
+        group["vars"].update(fleet_cluster="east", fleet_state_dir="/var/lib/dbfleet-{{ fleet_instance }}")
+        self.inventory.write_text(yaml.safe_dump({self.playbook: group}))
+
+    def reset(self):
+        """Return to the old version without the collection."""
+        if set(self.versions()) != {OLD}:
+            for host in HOSTS:
+                self.sh(
+                    host, "cp -a --remove-destination /opt/old/* /opt/db/usr/bin; systemctl restart 'influxdb*.service'"
+                )
+            wait_until("all nodes run the old version", lambda: set(self.versions()) == {OLD}, 120)
+
+    def versions(self):
+        """Return the versions of the meta nodes, then of the data nodes."""
+        ports = [(host, 8091) for host in HOSTS] + [(host, 8086) for host in COMBINED]
+        return [Influx(self.address(f"{host}-meta"), ADMIN, port=port).wait(120) for host, port in ports]
+
+    def change(self, *options, **extra):
+        """Run a playbook while a client writes."""
+        with Clients(Influx(self.address("influx1-data"), ADMIN), self.model, ("write", "backfill"), 1):
+            return succeeded(self.run(*options, **extra))
+
+    def verify(self, version):
+        assert self.versions() == [version] * 5
+        for host in COMBINED:
+            assert production.differences(Influx(self.address(f"{host}-data"), ADMIN), self.model) == []
+
+
+@pytest.fixture(scope="module")
+def cluster(lasting_fleet):
+    one = lasting_fleet("--version", "none", "--nodes", "3", kind=Cluster)
+    one.provision()
+    return one
+
+
+@pytest.mark.parametrize("repetition", range(5))
+def test_rolling_upgrade(cluster, repetition):
+    cluster.reset()
+    run = cluster.change()
+    assert list(run.statuses().values()) == ["done"] * 5
+    assert sorted(run.nodes[f"{host}-data"]["wave"] for host in COMBINED) == [4, 5]
+    cluster.verify(NEW)
+    if repetition == 3:
+        roll_back(cluster)
+
+
+def roll_back(cluster):
+    cluster.change(playbook="rollback", fleet_hosts="all")
+    cluster.verify(OLD)
+    assert [cluster.sh(host, "diff -r /opt/old /opt/db/usr/bin") for host in HOSTS] == [""] * 3
+
+
+def test_partial_runs_keep_the_order_and_end_verified(cluster):
+    cluster.reset()
+    assert "member-order" in cluster.run("--limit", "influx1-data").report["verdict"]
+    cluster.change("--limit", "*-meta")
+    assert cluster.change("--limit", "influx1-data").statuses() == {"influx1-data": "waiting"}
+    assert cluster.versions() == [NEW] * 4 + [OLD]
+    assert cluster.change().statuses()["influx2-data"] == "done"
+    cluster.verify(NEW)
+    succeeded(cluster.run(playbook="cleanup"))
