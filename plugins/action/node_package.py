@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies a package of the controller to the node, unless it is there and proved already."""
+"""Copies a package of the controller to the node, unless it is there and verified already."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class ActionModule(ActionBase):
         return {**result, **(self._bring(str(src), task_vars) if answer.get("reason") == NOWHERE else answer)}
 
     def _has_packages(self) -> bool:
-        """Say whether the folder holds any package that was proved."""
+        """Return whether the directory holds any package that was verified."""
         notes = f"{quote(str(self._task.args['dest']))}/*.json"
         return bool(self._low_level_execute_command(f"ls {notes}")["rc"] == 0)
 
@@ -45,7 +45,7 @@ class ActionModule(ActionBase):
         return answer
 
     def _bring(self, src: str, task_vars: dict[str, Any] | None) -> Answer:
-        """Copy the file into the folder that Ansible makes for a task, and removes, and let the module take it from there."""
+        """Copy the file into the directory that Ansible makes for a task, and removes, and let the module take it from there."""
         shell = self._connection._shell
         if shell.tmpdir is None:
             self._make_tmp_path()

@@ -49,19 +49,19 @@ STEPS = {
     "undo_stop": "going back: stopping the service",
     "undo_files": "going back: putting files back",
     "undo_shards": "going back: putting the former files of shards back",
-    "undo_metastore": "going back: moving away shards that the old release does not know",
+    "undo_metastore": "going back: moving away shards that the old version does not know",
     "undo_keep": "going back: putting copies back",
     "undo_install": "going back: installing the old package",
     "undo_service": "going back: putting unit, owners and the like back",
     "undo_reload": "going back: reloading the service manager",
-    "undo_left": "going back: moving away what the new release added",
+    "undo_left": "going back: moving away what the new version added",
     "undo_start": "going back: starting the service",
     "undo_ready": "going back: waiting until the service answers",
     "undo_stay": "going back: seeing that it stays up",
 }
 ENDS = {
-    "swapped": "the new release serves",
-    "restored": "the old release serves again",
+    "swapped": "the new version serves",
+    "restored": "the old version serves again",
     "unchanged": "nothing to do",
     "failed": "failed",
 }
@@ -71,7 +71,7 @@ class ActionModule(FollowingAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
         result: Answer = super().run(tmp, task_vars)
         arguments = dict(self._task.args)
-        if self._task.check_mode:  # there is no swap to tell of
+        if self._task.check_mode:  # there is no swap to report of
             result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
             return result
         arguments.setdefault("run", uuid.uuid4().hex)
@@ -105,7 +105,7 @@ class Follower(Connected):
     person recovers it. So nothing is asked any more once driven() is false.
     """
 
-    goes_on = "a swap that has begun goes on by itself"
+    goes_on = "a swap that has begun continues by itself"
 
     def __init__(
         self,
@@ -135,7 +135,7 @@ class Follower(Connected):
             self._show(answer.get("step", ""))
             if self.clock() >= deadline:
                 return self._late(answer)
-            # An answer long before its time means that a process was killed on the node; do not race with the killer.
+            # A response long before its time means that a process was killed on the node; do not race with the killer.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
 
     def _show(self, step: str) -> None:
@@ -147,13 +147,13 @@ class Follower(Connected):
         outcome = answer.get("outcome", "")
         if outcome in ENDS:
             downtime = answer.get("downtime")
-            self.say(ENDS[outcome] + (f", it was away for {downtime:.2f} s" if downtime else ""))
+            self.say(ENDS[outcome] + (f", it was down for {downtime:.2f} s" if downtime else ""))
         return dict(answer, disconnected=round(self.disconnected, 1))
 
     def _late(self, answer: Answer) -> Answer:
         step = STEPS.get(answer.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not ended after {self.timeout:.0f} seconds; it is at: {step}. It goes on, on the node. "
+            f"The swap has not ended after {self.timeout:.0f} seconds; it is at: {step}. It continues, on the node. "
             "What to do: call again with the same id and state to wait for its end."
         )
         return dict(answer, failed=True, msg=message, disconnected=round(self.disconnected, 1))

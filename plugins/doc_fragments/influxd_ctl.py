@@ -23,11 +23,11 @@ options:
     type: int
     default: 8091
   ssl:
-    description: Whether the meta nodes speak HTTPS (C(https-enabled) of C([meta])).
+    description: Whether the meta nodes use HTTPS (C(https-enabled) of C([meta])).
     type: bool
     default: false
   validate_certs:
-    description: Whether the certificate of the meta node is verified, with the authorities that this host trusts.
+    description: Whether the certificate of the meta node is verified, with the CAs that this host trusts.
     type: bool
     default: true
   timeout:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of every module that asks the meta nodes of InfluxDB Enterprise or InfluxDB Cluster."""
+"""The options of every module that queries the meta nodes of InfluxDB Enterprise or InfluxDB Cluster."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ options:
     type: int
     default: 8091
   ssl:
-    description: Whether the meta nodes speak HTTPS (C(https-enabled) of C([meta])).
+    description: Whether the meta nodes use HTTPS (C(https-enabled) of C([meta])).
     type: bool
     default: false
   username:
@@ -43,7 +43,7 @@ options:
       - It signs a token for O(username) that is valid for a minute, so that the clocks have to agree.
     type: str
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of an answer. A request is made once and not tried again.
+    description: Seconds to wait for a connection, and for the next byte of a response. A request is made once and not tried again.
     type: int
     default: 30
 requirements:

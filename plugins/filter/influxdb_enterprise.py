@@ -18,7 +18,7 @@ version_added: 0.1.0
 short_description: Shape what is known of a node of InfluxDB Enterprise or InfluxDB Cluster
 description:
   - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise) to what the modules saw of a node and its cluster.
-  - Made for the role P(dbfleet.upgrade.influxdb_enterprise#role). The functions may change with any release.
+  - Made for the role P(dbfleet.upgrade.influxdb_enterprise#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch

@@ -15,10 +15,10 @@ DOCUMENTATION = r"""
 name: influxdb_rebalance
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a cluster of InfluxDB whose shards are spread over its data nodes
+short_description: Shape what is known of an InfluxDB cluster whose shards are spread over its data nodes
 description:
   - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise/rebalancing.py) to what the modules saw of the cluster.
-  - Made for the role P(dbfleet.upgrade.influxdb_rebalance#role). The functions may change with any release.
+  - Made for the role P(dbfleet.upgrade.influxdb_rebalance#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch

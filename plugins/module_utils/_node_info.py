@@ -47,13 +47,10 @@ UNMASKABLE = ("\0", '"""', "'''")
 """In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
 def look(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
-    """Return everything node_info tells of this machine, once no swap runs on it.
-
-    uid: who asks. options: those of describe(), and wait, the seconds to wait for a swap at most.
-    """
+    """Wait up to options["wait"] seconds for a running swap, then return describe(). uid must be root's."""
     if uid != 0:
         raise FleetError(
-            "The module runs as the user with the number {0}, who cannot see the processes and files of others".format(uid),
+            "The module runs as uid {0} and cannot see other users' processes and files".format(uid),
             "root",
             "set become: true",
         )
@@ -63,7 +60,7 @@ def look(options, uid):
 
 def describe(options, run, now, root=""):
     # type: (Dict[str, Any], Callable[[List[str]], Any], float, str) -> Dict[str, Any]
-    """Return everything node_info tells. options: package, program, service, environment_prefix, state_dir, others, files."""
+    """Return the result of node_info. options: package, program, service, environment_prefix, state_dir, others, files."""
     init = init_system(run, root)
     products = [_product(names, options, init, run, root) for names in [options] + options["others"]]
     return {
@@ -115,7 +112,7 @@ def file(path, is_note=False):
 
 def machine(init, run, now):
     # type: (str, Callable[[List[str]], Any], float) -> Dict[str, Any]
-    """Return what the node itself is."""
+    """Return the machine facts."""
     return {
         "hostname": platform.node(),
         "arch": architecture(run),

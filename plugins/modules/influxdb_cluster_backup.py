@@ -9,18 +9,17 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_backup
-short_description: Back up a cluster of InfluxDB Enterprise and prove that the backup is whole
+short_description: Back up an InfluxDB Enterprise cluster and verify the backup
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
   - Runs C(influxd-ctl backup) on a meta node, for a full backup of the whole cluster, and then opens everything that it wrote.
-  - A backup is proved when its manifest can be read, every archive is whole to its last byte, and every shard that has points in the
+  - A backup is verified when its manifest can be read, every archive is intact to its last byte, and every shard that has points in the
     cluster has files in it. A file F(verified.json) with the digests of all files is then written, last of all.
-  - Where that file is and fits, nothing is done. What an interrupted run of this module left, which it knows by the file F(unfinished), is
-    removed and a new backup made. Where a file has changed since the backup was proved, or O(dest) holds anything else, the module fails.
-    So a backup never becomes an incremental one.
-  - Not in it are configurations, the licence, and writes that data nodes keep for others.
+  - An intact verified backup is left unchanged. An interrupted one, marked by the file F(unfinished), is replaced. A modified backup or
+    other content in O(dest) is an error, so a backup never becomes incremental.
+  - Configuration files, the license and hinted handoff queues are not included.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxd_ctl
 attributes:
@@ -30,14 +29,14 @@ attributes:
 options:
   dest:
     description:
-      - Folder of this backup alone. It is made with the permissions 0700 where it does not exist.
+      - Directory of this backup alone. It is made with the permissions 0700 where it does not exist.
       - Names of users and hashes of their passwords are in the backup.
     type: path
     required: true
   verify_only:
     description:
-      - Only open the backup in O(dest), such as one that was made by hand. Writes nothing, not even F(verified.json), and asks no meta
-        node, so that shards which the manifest does not name are not missed.
+      - Only verify the backup in O(dest), such as a manual one. Writes nothing and queries no meta node, so shards missing from the
+        manifest are not detected.
     type: bool
     default: false
 seealso:
@@ -55,7 +54,7 @@ EXAMPLES = r"""
   run_once: true
   register: influxdb_backup
 
-- name: See whether a backup that was made by hand is whole
+- name: See whether a backup that was made manually is intact
   dbfleet.upgrade.influxdb_cluster_backup:
     dest: /srv/backup/2025
     verify_only: true
@@ -63,11 +62,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: The folder of the backup.
+  description: The directory of the backup.
   returned: success
   type: str
 manifest:
-  description: The file that C(influxd-ctl restore) is given; null where check mode predicts a backup.
+  description: The file that C(influxd-ctl restore) is given; null if check mode predicts a backup.
   returned: success
   type: str
   sample: /srv/backup/east-before-1.12/20261121T012513Z.manifest
@@ -86,8 +85,8 @@ bytes:
   type: int
 strategy:
   description:
-    - What C(influxd-ctl) was told for a full backup. Empty for releases that make no others (1.1).
-    - Null where that is not known, or nothing was made.
+    - The option passed to C(influxd-ctl) for a full backup. Empty for 1.1, which has no other kind.
+    - Null if that is not known, or nothing was made.
   returned: success
   type: str
   sample: -strategy full
@@ -98,7 +97,7 @@ taken_at:
 reason:
   description:
     - V(credentials) means that the meta nodes ask for a password, V(no-leader) that they have no leader.
-    - V(no-command) means that this C(influxd-ctl) makes no backups, V(disk) that O(dest) has no room for the data.
+    - V(no-command) means that this C(influxd-ctl) makes no backups, V(disk) that O(dest) has no disk space for the data.
     - V(tls), V(unreachable) and V(server) are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure, unless it is about the files of the backup
   type: str

@@ -9,15 +9,14 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_info
-short_description: Show members and shards of a cluster of InfluxDB, and what is wrong with it
+short_description: Show the members, shards and problems of an InfluxDB cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks the meta nodes of InfluxDB Enterprise, or of the open InfluxDB Cluster, over their HTTP API. Only reads.
-  - >-
-    What it shows is what the leader of the meta nodes knows. The others are behind it for a moment, and meta nodes without a quorum show a
-    cluster without members and shards, as C(influxd-ctl show) does then. Where the leader cannot be asked, the module fails.
+  - Queries the meta nodes of InfluxDB Enterprise, or of the open InfluxDB Cluster, over their HTTP API. Only reads.
+  - Results come from the meta leader, because followers lag and nodes without a quorum show an empty cluster. The module fails if the
+    leader cannot be queried.
   - Gossip can show an outdated version. The module therefore confirms versions with the meta nodes and with those in O(data_nodes),
     and with all data nodes if they differ. A node in O(data_nodes) that does not respond has no version.
   - Fields that early versions of InfluxDB Enterprise do not report, such as the size and state of a replica, are null.
@@ -32,19 +31,19 @@ attributes:
     description: Reads only, so that check mode makes no difference.
 options:
   shards:
-    description: Whether to read the shards. The leader asks every data node for its copies then.
+    description: Whether to read the shards. The leader queries every data node for its copies then.
     type: bool
     default: true
   patience:
     description:
       - Seconds to retry while there is no leader, the meta nodes disagree, or a member reports no version.
-      - Meta nodes of InfluxDB Cluster forget the release of a member for some seconds now and then, though it is up.
+      - Meta nodes of InfluxDB Cluster forget the version of a member for some seconds now and then, though it is up.
     type: int
     default: 30
 """
 
 EXAMPLES = r"""
-- name: Look at the cluster
+- name: Inspect the cluster
   dbfleet.upgrade.influxdb_cluster_info:
     meta_nodes:
       - host: meta1.example.com
@@ -58,7 +57,7 @@ EXAMPLES = r"""
     that: influxdb_cluster.problems | length == 0
     fail_msg: "{{ influxdb_cluster.problems | map(attribute='message') | join('\n') }}"
 
-- name: Wait until every member tells its release again
+- name: Wait until every member reports its version again
   dbfleet.upgrade.influxdb_cluster_info:
     meta_nodes: "{{ influxdb_meta_addresses }}"
     shards: false
@@ -79,13 +78,13 @@ meta_nodes:
   elements: dict
   contains:
     host:
-      description: The address that was asked.
+      description: The address that was queried.
       type: str
     port:
-      description: The port that was asked.
+      description: The port that was queried.
       type: int
     reached:
-      description: Whether it answered. What follows RV(meta_nodes[].reason) is there only if it did.
+      description: Whether it responded. The Raft fields and the version are present only then.
       type: bool
     error:
       description: Why it did not, null if it did.
@@ -132,20 +131,19 @@ members:
       type: str
       sample: data1.example.com:8086
     https:
-      description: Whether it says that its HTTP API speaks HTTPS. One that is down says nothing.
+      description: Whether it says that its HTTP API uses HTTPS. One that is down says nothing.
       type: bool
     tcp_address:
       description: The address at which other members reach it.
       type: str
       sample: data1.example.com:8088
     version:
-      description: >-
-        Its release. Null where the leader has not heard it: the member went down half a minute ago or earlier, or one of the two has just
-        started. Members tell it every few seconds, so that an old one may stand there for half a minute after an upgrade.
+      description: Its version. Null if the member has been down for half a minute, or it or the leader has just started. A gossiped
+        version can be stale for half a minute.
       type: str
       sample: 1.8.11-c1.2.0
 versions:
-  description: The RV(members[].address) by release.
+  description: The RV(members[].address) by version.
   returned: success
   type: dict
   sample: {1.8.11-c1.2.0: [meta1.example.com:8091, data1.example.com:8088]}
@@ -165,7 +163,7 @@ shards:
       description: Its retention policy.
       type: str
     replicas:
-      description: How many copies the retention policy wants.
+      description: The replication factor of the retention policy.
       type: int
     group:
       description: The number of its shard group.
@@ -177,10 +175,10 @@ shards:
       description: The time before which its points lie. C(truncate-shards) does not change it.
       type: str
     expires:
-      description: When it is removed, null where its retention policy keeps points for ever.
+      description: When it is removed, null if its retention policy keeps points for ever.
       type: str
     truncated:
-      description: From when on points go to another shard group, null where the shard was not truncated.
+      description: From when on points go to another shard group, null if the shard was not truncated.
       type: str
     owners:
       description: The data nodes that have a copy.
@@ -194,16 +192,16 @@ shards:
           description: The data node's address.
           type: str
         state:
-          description: V(hot) while it is written or was not compacted yet, else V(cold); null where the data node does not tell.
+          description: V(hot) while it is written or was not compacted yet, else V(cold); null if the data node does not report.
           type: str
         modified:
-          description: When the copy was written last, null where the data node does not tell.
+          description: When the copy was written last, null if the data node does not report.
           type: str
         size:
           description: Bytes of the copy. Those of two copies may differ while they are hot.
           type: int
         error:
-          description: Why the data node does not tell. A shard that was never written is C(not found) on a data node that is up, too.
+          description: Why the replica cannot be read. A shard that was never written is C(not found).
           type: str
 problems:
   description: What is wrong, empty if nothing is.
@@ -213,12 +211,12 @@ problems:
   contains:
     id:
       description:
-        - V(meta-unreached), a meta node that cannot be asked.
+        - V(meta-unreached), a meta node that cannot be queried.
         - V(meta-disagrees), a meta node that knows another leader, or other meta nodes, than the leader does.
         - V(peers-differ), meta nodes that take part in Raft and are no members, or the other way round.
-        - V(member-silent), members without a release, see RV(members[].version).
-        - V(shard-copies-missing), shards with fewer copies than their retention policy wants.
-        - V(shard-copy-single), shards with one copy. Those of C(_internal) do not count.
+        - V(member-silent), members without a version, see RV(members[].version).
+        - V(shard-copies-missing), under-replicated shards.
+        - V(shard-copy-single), shards with one replica, except in C(_internal).
         - V(shard-unowned), shards that belong to no data node, as those that C(influxd restore) of InfluxDB OSS makes in a cluster.
       type: str
     message:
@@ -234,11 +232,11 @@ problems:
       elements: str
 reason:
   description:
-    - V(no-leader) means that the leader of the meta nodes cannot be asked, or that there is none.
+    - V(no-leader) means that the leader of the meta nodes cannot be queried, or that there is none.
     - V(credentials) means that the user, password or secret is wrong.
     - V(tls) means that the certificate is not trusted, has expired or belongs to another name.
-    - V(unreachable) means that nobody answers in time, V(library) that a Python library is missing.
-    - V(server) means that the answer is another error or cannot be understood.
+    - V(unreachable) means a connection failure or timeout, V(library) a missing Python library.
+    - V(server) means that the response is another error or cannot be understood.
   returned: failure
   type: str
 """

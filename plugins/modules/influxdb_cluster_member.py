@@ -9,14 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_member
-short_description: Add a meta or data node to a cluster of InfluxDB, or remove it
+short_description: Add a meta or data node to an InfluxDB cluster, or remove it
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
   - Does what C(influxd-ctl) does with C(add-meta), C(add-data), C(remove-meta) and C(remove-data).
-  - Whether it is done is read from the cluster, before and after. The meta nodes answer alike to a member that was added and to one that
-    was there, and a removal that failed may have removed it.
+  - Membership is read before and after the change, because the response is ambiguous and a failed removal may still take effect.
   - A data node is removed only if, for each of its shards, another replica was read and has every value, and if its hinted handoff
     queues are empty. This reads all of the node's data. Shards of C(_internal) do not count.
   - A data node that already has shards is not added. Its shard ids would collide with those of the cluster and mix databases.
@@ -44,8 +43,8 @@ options:
     required: true
   state:
     description:
-      - V(present) adds it, if it is no member. A new data node gets new shards only; what there is has to be copied to it.
-      - V(absent) removes it, if it is one. The data of a data node that is up is deleted from its disk.
+      - V(present) adds the node. A new data node gets only new shards until a rebalance.
+      - V(absent) removes the node. A running data node deletes its data.
     type: str
     choices: [present, absent]
     default: present
@@ -81,7 +80,7 @@ EXAMPLES = r"""
     address: data3.example.com:8088
   delegate_to: localhost
 
-- name: Remove a meta node that burnt down
+- name: Remove a meta node that is permanently lost
   dbfleet.upgrade.influxdb_cluster_member:
     meta_nodes: "{{ influxdb_meta_addresses }}"
     kind: meta
@@ -95,7 +94,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 member:
-  description: The member as M(dbfleet.upgrade.influxdb_cluster_info) returns it, null where there is none (any more).
+  description: The member as M(dbfleet.upgrade.influxdb_cluster_info) returns it, null if there is none (any more).
   returned: success
   type: dict
   sample: {address: "data3:8088", http_address: "data3:8086", id: 6, kind: data, tcp_address: "data3:8088", version: null}

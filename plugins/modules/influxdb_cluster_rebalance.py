@@ -9,21 +9,19 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_rebalance
-short_description: Spread the shards of a cluster of InfluxDB over its data nodes
+short_description: Rebalance the shards of an InfluxDB cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Copies shards until each has as many copies as its retention policy wants. The emptiest data node gets the next one, and what has the
-    fewest copies comes first.
-  - With O(remove), also moves shards from full data nodes to empty ones, and removes copies that no retention policy wants.
+  - Copies shards until each has its replication factor. Shards with the fewest replicas go first, to the emptiest data node.
+  - With O(remove), also moves shards from full data nodes to empty ones and removes surplus replicas.
   - Closes the current shards first where that is needed, as C(influxd-ctl truncate-shards) does, so that new points go to all data nodes.
   - A shard can be copied once it is cold. That is, it is closed for new points, nothing was written to it for a while, and its data nodes
     have compacted it, which they do within 4 hours (C(compact-full-write-cold-duration)). Until then it is in RV(left). Run again later, or
     set O(wait).
-  - A copy counts if it is as large as the one that it was made of, and nothing was written or deleted there meanwhile. Another one is
-    removed.
-  - After an interruption, by whatever, run it again. It looks at what is there.
+  - A new replica is removed again unless it has the size of its source and the source did not change during the copy.
+  - Run it again to resume after an interruption.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
   - dbfleet.upgrade.influxdb_cluster.data_nodes
@@ -45,13 +43,13 @@ options:
     type: bool
     default: true
   delay:
-    description: Seconds from now until they are closed. It should be longer than points are on their way from where they are made.
+    description: Seconds until the truncation. It should exceed the clients' write latency.
     type: int
     default: 60
   room:
     description:
       - How many bytes may be filled on each data node, by its address as C(influxd-ctl) calls it.
-      - Without it, a data node may get more than its disk holds, for no server tells its free space.
+      - Without it, a data node may get more than its disk holds, for no server reports its free space.
     type: dict
   copies:
     description: How many shards are copied at a time.
@@ -81,7 +79,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Give every shard the copies that its retention policy wants
+- name: Give every shard the replication factor of its retention policy
   dbfleet.upgrade.influxdb_cluster_rebalance:
     meta_nodes:
       - host: meta1.example.com
@@ -101,7 +99,7 @@ truncated:
   type: list
   elements: int
 plan:
-  description: What was to be done, the most urgent first.
+  description: The planned steps, most urgent first.
   returned: success
   type: list
   elements: dict
@@ -132,12 +130,12 @@ plan:
       description: Address of another one, or null.
       type: str
 left:
-  description: What of it is left, because it is not cold yet.
+  description: The steps that wait for a shard to become cold.
   returned: success
   type: list
   elements: dict
 without_room:
-  description: The numbers of the shards that lack copies, and for which no data node has room.
+  description: The numbers of the shards that lack copies, and for which no data node has disk space.
   returned: success
   type: list
   elements: int
@@ -157,7 +155,7 @@ comparison:
   type: dict
 reason:
   description:
-    - V(cluster), a member is missing, or of another release. V(copy-lost), a data node lacks a shard that it should have.
+    - V(cluster), a member is missing, or of another version. V(copy-lost), a data node lacks a shard that it should have.
     - V(copy-differs), a copy failed twice. V(room), O(room) lacks a data node.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - V(future-points) means that future-dated points block the truncation.

@@ -9,17 +9,16 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_restore
-short_description: Restore a proved backup into an empty cluster of InfluxDB Enterprise
+short_description: Restore a verified backup into an empty cluster of InfluxDB Enterprise
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd-ctl restore) on a meta node with a backup that M(dbfleet.upgrade.influxdb_cluster_backup) made, and then asks the meta
-    node whether every shard is there again, with points on each of its data nodes. Shards that have expired since do not count.
-  - Nothing is changed where a file of the backup has changed since it was proved, the cluster has a database other than C(_internal), or a
-    member of it is down.
-  - Into which cluster the backup was restored is noted beside it, in F(restored.json). Where that cluster has its shards still, nothing is
-    done.
+  - Runs C(influxd-ctl restore) on a meta node with a backup that M(dbfleet.upgrade.influxdb_cluster_backup) made, and then queries the
+    meta node whether every shard is there again, with points on each of its data nodes. Shards that have expired since do not count.
+  - Nothing is changed where a file of the backup has changed since it was verified, the cluster has a database other than C(_internal),
+    or a member of it is down.
+  - F(restored.json) beside the backup records the target cluster. If that cluster still has the shards, nothing is done.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxd_ctl
 attributes:
@@ -30,7 +29,7 @@ attributes:
       C(influxd-ctl) itself refuses to restore one of the same name.
 options:
   backup:
-    description: Folder of the backup, the O(dbfleet.upgrade.influxdb_cluster_backup#module:dest) of that module.
+    description: Directory of the backup, the O(dbfleet.upgrade.influxdb_cluster_backup#module:dest) of that module.
     type: path
     required: true
 notes:
@@ -68,12 +67,12 @@ shards:
   returned: success
   type: int
 restored_at:
-  description: When they were restored, in seconds since 1970; null where check mode predicts a restore.
+  description: When they were restored, in seconds since 1970; null if check mode predicts a restore.
   returned: success
   type: int
 reason:
   description:
-    - V(no-backup) means that O(backup) holds no proved backup, V(not-empty) that the cluster has databases.
+    - V(no-backup) means that O(backup) holds no verified backup, V(not-empty) that the cluster has databases.
     - V(member-silent) means that a member of the cluster is down, V(shards-missing) that the restore left out shards.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_backup).
   returned: failure, unless it is about the files of the backup

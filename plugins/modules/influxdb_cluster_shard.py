@@ -9,16 +9,14 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_shard
-short_description: Copy a shard to a data node of a cluster of InfluxDB, or remove a copy
+short_description: Copy a shard to a data node of an InfluxDB cluster, or remove a replica
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Does what C(influxd-ctl copy-shard) and C(remove-shard) do, and refuses what they would do to data.
-  - >-
-    They copy a shard onto a data node that has it already, and so replace newer points by older ones. They copy one that is being written,
-    and points are missing in the copy for good. And they remove the last copy without a word.
-  - A copy counts when it is as large as the one that it was made of.
+  - Works like C(influxd-ctl copy-shard) and C(remove-shard), with checks against data loss.
+  - Does not overwrite an existing replica, copy a shard that is being written, or remove the last replica.
+  - A new replica must have the size of its source.
   - A replica is removed only if another one was read and has every one of its values.
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
@@ -85,8 +83,8 @@ shard:
   type: dict
 reason:
   description:
-    - V(no-shard), there is none of this number. V(no-source), nobody has a copy that can be read. V(shard-hot), it is or was just written.
-    - V(last-copy), there is no other copy. V(copy-differs), the new copy is not as large as the other one.
+    - V(no-shard) means an unknown id, V(no-source) that no replica is readable, V(shard-hot) that the shard is not cold.
+    - V(last-copy) means that there is no other replica, V(copy-differs) that the new replica differs from its source.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_truncate
-short_description: Close the current shards of a cluster of InfluxDB for new points
+short_description: Truncate the current shards of an InfluxDB cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -31,7 +31,7 @@ attributes:
     description: Says which shards would be closed.
 options:
   delay:
-    description: Seconds from now to the truncation. It should be longer than points are on their way from where they are made.
+    description: Seconds until the truncation. It should exceed the clients' write latency.
     type: int
     default: 60
   accept:

@@ -9,18 +9,18 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_hinted_handoff_info
-short_description: See whether data nodes of a cluster of InfluxDB still keep writes for one that was away
+short_description: Show the hinted handoff queues of an InfluxDB cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - While a data node is down, the others keep what is written for it (hinted handoff) and send it when the node is back. Until that is
-    done, the node answers without these points, and another one that is taken down takes with it what only it has.
-  - Asks every data node for its statistics (C(SHOW STATS)). Only reads.
-  - The queues count as drained when several looks in a row find nothing in them, on any node, and no point was put aside in between. The
-    first look that finds something ends the module, and RV(drained) is false then.
+  - While a data node is down, the others queue its writes. Until the queues drain, its query results lack those points, and stopping
+    another node can make them unavailable.
+  - Runs C(SHOW STATS) on every data node.
+  - The queues are drained if consecutive polls find all of them empty and no point was queued in between. Otherwise the module returns at
+    once with RV(drained) false.
   - A queue whose writes were all sent shows its bytes until it is purged, once a minute (C(purge-interval) of C([hinted-handoff])).
-  - Tried with InfluxDB Cluster; InfluxDB Enterprise is not public, and has the same statistics by its manual.
+  - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.requests
@@ -31,8 +31,8 @@ attributes:
 options:
   data_nodes:
     description:
-      - The address of every data node of the cluster. The queue for a node lies on the others, and one that is not asked may have it.
-      - One that cannot be asked is a failure.
+      - Every data node of the cluster. Any of them may hold a queue for another.
+      - The module fails if one cannot be queried.
     type: list
     elements: dict
     required: true
@@ -48,16 +48,16 @@ options:
     description:
       - The number of the data node that the writes are for, as RV(dbfleet.upgrade.influxdb_cluster_info#module:members[].id) has it.
         Without it, all queues count.
-      - Points that are put aside between two looks count whatever node they are for.
+      - Points queued between polls count for any destination.
     type: int
   looks:
-    description: How many looks in a row have to find nothing. With V(1) there is one, which says nothing of writes that are on their way.
+    description: The number of consecutive empty polls required. V(1) does not detect writes in flight.
     type: int
     default: 3
   interval:
     description:
-      - Seconds between two looks.
-      - All looks together should take as long as a write may take until it is put aside (C(write-timeout) of C([cluster]), 10 seconds).
+      - Seconds between polls.
+      - The polls should span C(write-timeout) in C([cluster]), 10 seconds by default, after which a write is queued.
     type: float
     default: 5.0
 seealso:
@@ -83,7 +83,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 drained:
-  description: Whether nothing is kept for the node, or for any.
+  description: Whether the selected queues are empty.
   returned: success
   type: bool
 bytes:
@@ -92,23 +92,23 @@ bytes:
   type: int
   sample: 18620
 data_nodes:
-  description: What each data node keeps, in the order of O(data_nodes).
+  description: The queues of each data node, in the order of O(data_nodes).
   returned: success
   type: list
   elements: dict
   contains:
     host:
-      description: The address that was asked.
+      description: The address that was queried.
       type: str
     port:
-      description: The port that was asked.
+      description: The port that was queried.
       type: int
     queues:
-      description: Bytes by the number of the data node that they are for. Empty where nothing is kept.
+      description: Queued bytes by destination node id.
       type: dict
       sample: {"5": 18620}
 reason:
-  description: Why a data node could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
+  description: Why a data node could not be queried (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
   type: str
 """

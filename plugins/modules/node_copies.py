@@ -9,29 +9,28 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_copies
-short_description: Keep proved copies of files and folders of a node
+short_description: Back up files and directories on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Copies files and folders with their owners and modes into a folder that only root can read, and reads every copy back.
-  - Copies are made once. A folder that holds a complete set is never written again, so that a second run cannot replace
-    the state before an upgrade by the state in the middle of it. O(attempt) is for a change that begins anew.
+  - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
+  - A complete backup is never overwritten, so a rerun keeps the state from before the upgrade. Use O(attempt) to start again.
   - Regular files are copied. Links, sockets and pipes are not.
 options:
   paths:
-    description: Files and folders to copy. One that does not exist is reported, not an error.
+    description: Files and directories to copy. One that does not exist is reported, not an error.
     type: list
     elements: path
     required: true
   dest:
-    description: The folder that receives the copies, below the state folder. Made with mode 0700.
+    description: The directory that receives the copies, below the state directory. Made with mode 0700.
     type: path
     required: true
   attempt:
     description:
-      - The name of a new attempt, for which everything in the folder above O(dest) is taken anew.
-      - What an earlier one left there is renamed to FOLDER~ATTEMPT if a change used it (C(swap) is in it), and removed if none did.
+      - Name of a new attempt, which starts with an empty parent directory of O(dest).
+      - The earlier directory is renamed to DIRECTORY~ATTEMPT if it contains C(swap), and otherwise removed.
     type: str
 attributes:
   check_mode:
@@ -57,11 +56,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: The folder of the copies.
+  description: The directory of the copies.
   type: str
   returned: always
 files:
-  description: The copied files, with path, copy (below the folder), sha256, bytes, mode, uid and gid.
+  description: The copied files, with path, copy (below the directory), sha256, bytes, mode, uid and gid.
   type: list
   elements: dict
   returned: when copies exist

@@ -9,14 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_info
-short_description: Look at a node before, during and after an upgrade
+short_description: Gather a node's package, service and upgrade state
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Tells what a node is, which release of a package it has, how its service is set up, which processes run, and what earlier
-    runs left in the state folder.
-  - Changes nothing. Needs root, because processes of other users would otherwise look as if they were not there.
+  - Returns machine facts, the installed package, the service's setup and processes, and the state of earlier runs.
+  - Read-only. Needs root to see the processes of other users.
   - Works with systemd, upstart, init scripts and runit, with dpkg and rpm.
 options:
   package:
@@ -37,8 +36,8 @@ options:
     default: ''
   others:
     description:
-      - Further products that may be on the node, to be looked at in the same call.
-      - Every call costs as much time as everything that this module does in it.
+      - Further products that may be on the node, to be inspected in the same call.
+      - This is much faster than separate calls.
     type: list
     elements: dict
     default: []
@@ -57,20 +56,18 @@ options:
         required: true
   files:
     description:
-      - Files to read in the same call, such as a configuration. Text in quotes that is the value of a setting whose name sounds secret is
-        masked, and so are passwords in URLs, but for notes in O(state_dir).
+      - Files to read in the same call. Quoted secret settings and passwords in URLs are masked, except in O(state_dir).
     type: list
     elements: path
     default: []
   state_dir:
-    description: The state folder.
+    description: The state directory.
     type: path
     default: /var/lib/dbfleet
   wait:
     description:
-      - Seconds to wait for the end of a change that M(dbfleet.upgrade.node_swap) is making on the node, for a run that died may have
-        left it at work.
-      - One that is still at work afterwards shows as C(running) in the state.
+      - Seconds to wait for a running M(dbfleet.upgrade.node_swap), which an interrupted run may have left.
+      - After that it is reported as C(running).
     type: int
     default: 0
 attributes:
@@ -87,7 +84,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Look at the node
+- name: Inspect the node
   dbfleet.upgrade.node_info:
     package: influxdb
     program: influxd
@@ -117,7 +114,7 @@ node:
         - C(manager) (dpkg, rpm, archive or none), C(installed), C(name), C(version) (C(1.3.9-1)), C(upstream) (C(1.3.9)), C(arch),
           C(status) (of dpkg, for example C(install ok installed) or C(install ok half-configured)).
         - C(binary), for InfluxDB installed from an archive, is the path of the server binary.
-        - C(conffiles), a list of C(path) and C(modified), which is null where it cannot be told, as for a file that was removed.
+        - C(conffiles), a list of C(path) and C(modified), which is null if it cannot be told, as for a file that was removed.
       type: dict
     unprotected_conffiles:
       description:
@@ -128,10 +125,10 @@ node:
       description:
         - C(name), C(unit), C(manager) (systemd, sysv or runit), C(exists), C(active), C(enabled), C(pid), C(exec) (the command of the unit,
           secrets masked), C(environment_files) that exist, C(unit_files) (the unit and its drop-ins) and C(scripts) (init script, job).
-        - C(user) and C(group) of the unit, else of the running process, else of the init script; null where nothing tells them.
+        - C(user) and C(group) of the unit, else of the running process, else of the init script; null if nothing reports them.
         - C(active) of an init script means that its process was found, whatever the script says.
-        - C(restart) of a unit, as sentences. C(prevented), why it could not be started again; C(differs), what its next start would do in
-          another way than its running process was started, for example with another user or configuration.
+        - C(restart) has two lists of messages. C(prevented) says why the unit cannot start, and C(differs) how its next start would
+          differ from the running process.
       type: dict
     processes:
       description:
@@ -151,7 +148,7 @@ node:
           C(backups), the ids of complete backups, and C(unproved), the changes after which the node was never found to hold what it held.
       type: dict
     disk:
-      description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state folder or will hold it.
+      description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state directory or will hold it.
       type: dict
 others:
   description: The O(others), in their order, each with C(package), C(service), C(processes) and C(environment) as in RV(node).

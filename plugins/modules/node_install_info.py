@@ -9,14 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_install_info
-short_description: Say what would keep a package from being installed on a node
+short_description: Check whether a package can be installed on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks dpkg or rpm whether the node meets what a package asks for, which other packages hold files of it, and looks whether its files
-    can be put in place. The package itself need not be on the node.
-  - Changes nothing. An empty package with the same relations is made in a temporary folder of the system and removed again.
+  - Checks dependencies, file conflicts, and that the files can be replaced. The package need not be on the node.
+  - Changes nothing. An empty package with the same relations is made in a temporary directory of the system and removed again.
 options:
   name:
     description: Name of the package.
@@ -31,7 +30,7 @@ options:
     type: str
     required: true
   relations:
-    description: The fields of the package that name others, such as C(Depends), as M(dbfleet.upgrade.fleet_package) has them.
+    description: The package's relationship fields, such as C(Depends), from M(dbfleet.upgrade.fleet_package).
     type: dict
     default: {}
   files:
@@ -78,7 +77,7 @@ EXAMPLES = r"""
   delegate_to: localhost
   register: package
 
-- name: Can it be installed?
+- name: Check that it can be installed
   dbfleet.upgrade.node_install_info:
     name: influxdb
     version: "{{ package.package_version }}"
@@ -97,8 +96,8 @@ manager:
   type: str
 status:
   description:
-    - How dpkg calls the state of the installed package of that name; empty where it knows none.
-    - Of rpm, the installed packages of that name with their versions. More than one are the traces of an installation that failed.
+    - The dpkg status of the installed package, or empty.
+    - With rpm, the installed versions. More than one indicates a failed installation.
   returned: success
   type: str
   sample: install ok installed
@@ -108,13 +107,13 @@ unreadable:
   type: list
   elements: str
 unmet:
-  description: What the package asks for and the node does not meet, in the words of dpkg or rpm.
+  description: The unmet relations, as dpkg or rpm reports them.
   returned: success
   type: list
   elements: dict
   contains:
     relation:
-      description: What it asks for; empty where it refuses the package for another reason.
+      description: The relation; empty if the package is refused for another reason.
       type: str
       sample: depends on curl
     found:
@@ -140,7 +139,7 @@ displaced:
       elements: str
       sample: [/usr/bin/influx]
     needed:
-      description: Why dpkg would not remove the other package; empty where it would.
+      description: Why dpkg would not remove the other package; empty if it would.
       type: str
 diverted:
   description: Files that dpkg puts elsewhere, because C(dpkg-divert) told it so.
@@ -157,13 +156,13 @@ diverted:
       type: str
       sample: /usr/bin/influxd.distrib
 fixed:
-  description: Files that cannot be replaced, and folders into which nothing can be put.
+  description: Files that cannot be replaced and directories that cannot be written.
   returned: success
   type: list
   elements: dict
   contains:
     path:
-      description: The file or folder.
+      description: The file or directory.
       type: str
     why:
       description: V(mounted) for a file that is a mount point, V(immutable) for one with that attribute, V(read-only) for a file system.

@@ -9,19 +9,19 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_journal
-short_description: Write down and show what happens to a node
+short_description: Record and display a node's progress
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Appends one line to the journal in the node's state folder, which is on the disk when the task ends.
+  - Appends one line to the journal in the node's state directory, which is on the disk when the task ends.
   - Every line is a sign of life of the run that holds the node's lock (M(dbfleet.upgrade.node_lock)). A phase does not start where another
     run has taken that lock.
   - Shows the end of a phase, or a note, on the controller as one line for people, with the time the phase took.
   - Keeps the fact C(fleet_timeline), the phases of the node in this run.
 options:
   state_dir:
-    description: The state folder. Made with mode 0700 if it is not there.
+    description: The state directory. Made with mode 0700 if it does not exist.
     type: path
     default: /var/lib/dbfleet
   run_id:
@@ -40,7 +40,7 @@ options:
     choices: [started, ok, failed, skipped, note]
     required: true
   detail:
-    description: One line for people.
+    description: A one-line message.
     type: str
     default: ''
   data:
@@ -48,7 +48,7 @@ options:
     type: dict
     default: {}
   former:
-    description: The phase that ends well as this one starts, so that one call writes both lines.
+    description: The previous phase, which the same call records as successful.
     type: dict
     suboptions:
       phase:
@@ -56,7 +56,7 @@ options:
         type: str
         required: true
       detail:
-        description: One line for people about what came of it.
+        description: Its result, in one line.
         type: str
         default: ''
   write:

@@ -9,16 +9,16 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_note
-short_description: Keep a note in the state folder of a node
+short_description: Write a state file on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Writes a text that a later step or run has to find, such as what a node held before its upgrade.
-  - The file is replaced in one step, is on the disk when the task ends, and can be read by nobody but its owner.
+  - Stores text for a later step or run, such as a baseline.
+  - The file is replaced atomically, flushed to disk, and readable only by its owner.
 options:
   path:
-    description: The file. Its folder is made with mode 0700 if it is not there.
+    description: The file. Its directory is made with mode 0700 if it does not exist.
     type: path
     required: true
   content:

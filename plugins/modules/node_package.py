@@ -9,37 +9,36 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_package
-short_description: Keep a proved package file of a release ready on a node
+short_description: Stage a verified package file on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Brings the package of one release into a folder of the node, from the first source that has it. It is the new release to install,
-    or the old one to go back to.
-  - Every package is proved. Name, version and architecture are the ones asked for, and its content can be read to the end. Of one
-    made from the installed files, every file except changed configuration files equals the installed one.
-  - A package that is there already, as its note tells (C(.json) beside it, with the digest), is used again.
-  - Run in check mode it answers, without any effect, whether and from where the package can be had.
-  - Debian packages, and rpm packages where rpm has installed the one of that name.
+  - Stages a package for an upgrade or a rollback, from the first source that has it.
+  - Verifies its name, version, architecture and integrity. A rebuilt package is compared with the installed files, except for edited
+    configuration files.
+  - Reuses a staged package that matches the digest in its C(.json) record.
+  - Check mode reports whether and where the package is available.
+  - Uses rpm if rpm installed the package, archives with O(binary), and otherwise deb.
 options:
   name:
     description: Name of the package.
     type: str
     required: true
   version:
-    description: The release, as upstream calls it (C(1.3.9)) or with the package's build number (C(1.3.9-1)).
+    description: The upstream version (C(1.3.9)) or the package version (C(1.3.9-1)).
     type: str
     required: true
   arch:
     description: Architecture of the package. The node's own if left out.
     type: str
   dest:
-    description: The folder that receives the package, below the state folder. Made with mode 0700.
+    description: The directory that receives the package, below the state directory. Made with mode 0700.
     type: path
     required: true
   sources:
     description:
-      - Where to look, in this order.
+      - The sources to try, in order.
       - V(file) is the file in O(path).
       - V(cache) is what apt keeps of its downloads in C(/var/cache/apt/archives), or yum, dnf and zypper below C(/var/cache).
       - V(repository) is a download from the node's own repositories, with the lists as they are, by C(apt-get), C(dnf), C(yum) or
@@ -53,7 +52,7 @@ options:
     default: [file, cache, repository, installed]
   src:
     description:
-      - A package file on the controller, copied to the node if O(dest) does not hold the package yet. No other source is looked at.
+      - A package file on the controller, copied to the node if O(dest) does not hold the package yet. No other source is inspected.
     type: path
   path:
     description: A package file that is on the node already. In O(dest) it is used as it lies there, elsewhere it is copied.
@@ -62,7 +61,7 @@ options:
     description: The digest of the package as published. Required with O(src) and O(path); demanded of every source but V(installed).
     type: str
   unpack:
-    description: A folder into which the package's files are unpacked too, in place of what is there.
+    description: Also unpack the package into this directory, replacing its content.
     type: path
   binary:
     description:
@@ -75,13 +74,13 @@ attributes:
     description: The action plugin copies O(src).
   async:
     support: none
-    description: What takes long is told by the end of the task.
+    description: Not supported.
   check_mode:
     support: full
     description: Says from which source the package would come, and has no effect.
   diff_mode:
     support: none
-    description: A package has no lines to compare.
+    description: Not supported.
   platform:
     support: full
     platforms: posix
@@ -89,7 +88,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Is there a way back to the release that runs now?
+- name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: influxdb
     version: 1.3.9
@@ -98,14 +97,14 @@ EXAMPLES = r"""
   check_mode: true
   register: way_back
 
-- name: Keep the package for the way back
+- name: Keep the package for the rollback
   dbfleet.upgrade.node_package:
     name: influxdb
     version: 1.3.9
     dest: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3
     sources: [cache, repository, installed]
 
-- name: Stage the new release
+- name: Stage the new version
   dbfleet.upgrade.node_package:
     name: influxdb
     version: 1.4.3
@@ -120,11 +119,11 @@ path:
   type: str
   returned: success
 sha256:
-  description: Its digest. Null in check mode for a package that is not there yet.
+  description: Its digest. Null in check mode for a package that does not exist yet.
   type: str
   returned: success
 size:
-  description: Its size in bytes. Null in check mode for a package that is not there yet.
+  description: Its size in bytes. Null in check mode for a package that does not exist yet.
   type: int
   returned: success
 name:

@@ -9,23 +9,21 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_package_info
-short_description: Read what the package of a release holds that the node's own repositories offer
+short_description: Inspect a package in a node's repositories
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Fetches the package of one release from the repositories that the node is set up to use, with the lists as they are, by
-    C(apt-get), C(dnf), C(yum) or C(zypper), reads it from end to end, and removes it again.
-  - Says of it what M(dbfleet.upgrade.fleet_package) says of a package on the controller, so that an upgrade can be planned with
-    either.
-  - Debian packages, and rpm packages where rpm has installed the one of that name.
+  - Downloads the package with C(apt-get), C(dnf), C(yum) or C(zypper), without refreshing the package lists, reads it and removes it.
+  - Returns the same metadata as M(dbfleet.upgrade.fleet_package).
+  - Uses rpm if rpm installed the package, and otherwise deb.
 options:
   name:
     description: Name of the package.
     type: str
     required: true
   version:
-    description: The release, as upstream calls it (C(1.4.3)) or with the package's build number (C(1.4.3-1)).
+    description: The version, as upstream calls it (C(1.4.3)) or with the package's build number (C(1.4.3-1)).
     type: str
     required: true
   arch:
@@ -34,10 +32,10 @@ options:
 attributes:
   check_mode:
     support: full
-    description: The same in check mode. Only a temporary folder is written to, and removed.
+    description: The same in check mode. Only a temporary directory is written to, and removed.
   diff_mode:
     support: none
-    description: Nothing is changed that a difference could be shown of.
+    description: Not supported.
   platform:
     support: full
     platforms: posix
@@ -48,7 +46,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: What would the upgrade install?
+- name: Inspect the repository's package
   dbfleet.upgrade.node_package_info:
     name: influxdb
     version: 1.4.3
@@ -66,7 +64,7 @@ name:
   returned: success
   sample: influxdb
 version:
-  description: The release it holds.
+  description: The version it holds.
   type: str
   returned: success
   sample: 1.4.3
@@ -89,11 +87,11 @@ size:
   type: int
   returned: success
 installed_size:
-  description: The bytes it needs when it is installed, as it says itself; 0 where it does not say.
+  description: The declared installed size in bytes, or 0.
   type: int
   returned: success
 relations:
-  description: The fields of the package that name others and can keep it from being installed, such as C(Depends), each as it stands there.
+  description: The relationship fields that can prevent an installation, such as C(Depends).
   type: dict
   returned: success
 files:
@@ -110,7 +108,7 @@ reason:
   type: str
   returned: failure
 why:
-  description: What stood in the way, in one sentence.
+  description: The cause of the failure.
   type: str
   returned: failure
 """

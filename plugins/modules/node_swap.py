@@ -10,23 +10,22 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_swap
-short_description: Bring a node from the old release to the new one, or back, as one operation on the node
+short_description: Upgrade or roll back a node's package as one operation
 version_added: 0.1.0
 description:
-  - Installs the package while the old process still serves, puts files in their place, restarts the service and polls until the new
-    release answers. When anything fails, all of it is undone in reverse and the old release is started again.
-  - All of this happens in a process of its own on the node. It goes on when the connection is lost or the controller is killed. The next
-    call with the same O(id) and O(state) joins it and returns its result.
-  - When that process itself is killed, the next call looks at the node and goes on from what is really there. With O(state=restored) it
-    goes back from there.
-  - Every refusal comes before any change. Copies for the way back are made before the first change and are never overwritten.
-  - While the service is away, nothing else is done than stopping it, copying O(keep), completing O(snapshot) and starting it.
-  - Works on nodes with Debian packages, and with systemd, upstart or sysv scripts. Needs nothing but Python on the node.
+  - Installs the package while the old process serves, places files, restarts the service and polls until the new version responds. On
+    failure, undoes these steps and starts the old version.
+  - Runs as a detached process on the node, which survives a lost connection or controller. The next call with the same O(id) and O(state)
+    joins it and returns its result.
+  - If that process is killed, the next call resumes from the node's actual state, or rolls back with O(state=restored).
+  - All checks run before any change. The backup is taken before the first change and never overwritten.
+  - Downtime consists of stopping the service, copying O(keep), completing O(snapshot) and starting it.
+  - Supports deb, rpm and InfluxDB archives, with systemd, upstart or sysv scripts.
 author:
   - dbfleet contributors (@dbfleet)
 attributes:
   check_mode:
-    description: Predicts RV(ignore:changed) by looking only. Nothing is written on the node.
+    description: Predicts RV(ignore:changed) without writing to the node.
     support: full
   diff_mode:
     description: Not supported.
@@ -34,19 +33,19 @@ attributes:
 options:
   state:
     description:
-      - V(swapped) brings the node to the new release.
-      - V(restored) brings it back to the old one, at any later time, from what was kept.
+      - V(swapped) upgrades the node.
+      - V(restored) rolls it back from the backup.
     type: str
     choices: [swapped, restored]
     default: swapped
   id:
     description:
       - Names this swap, for example V(influxdb-1.3.9-1.4.3). Copies are kept below O(state_dir) in C(backup/ID/swap).
-      - A further attempt after a complete way back makes its own copies. Those of the former attempt are kept as C(swap.1) and so on.
+      - A further attempt after a complete rollback makes its own copies. Those of the former attempt are kept as C(swap.1) and so on.
     type: str
     required: true
   state_dir:
-    description: Folder for copies, the state of the swap (C(swap.json)) and what its programs print (C(swap.log)). Readable by root only.
+    description: Directory for the backup, the progress record (C(swap.json)) and the log (C(swap.log)). Only root can read it.
     type: path
     default: /var/lib/dbfleet
   binary:
@@ -60,7 +59,7 @@ options:
     required: true
   package:
     description:
-      - The new release, as a file on the node. Required with O(state=swapped).
+      - The new version, as a file on the node. Required with O(state=swapped).
       - It is installed with the user's configuration files kept (dpkg's C(--force-confold)).
     type: dict
     suboptions: &package
@@ -80,22 +79,22 @@ options:
         description: SHA-256 of the file. Not compared when it is missing.
         type: str
   rollback_package:
-    description: The old release, for the way back. Without it, there is none once the new package is installed.
+    description: The old package. Without it, no rollback is possible once the new one is installed.
     type: dict
     suboptions: *package
   displaced:
     description:
       - Other packages whose files the new one brings itself, such as Debian's C(influxdb-client), which has C(/usr/bin/influx). dpkg does
         not overwrite these.
-      - They are removed before the installation, and installed again on the way back. M(dbfleet.upgrade.node_install_info) finds them.
+      - They are removed before the installation, and installed again in a rollback. M(dbfleet.upgrade.node_install_info) finds them.
     type: list
     elements: dict
     default: []
     suboptions: *package
   files:
     description:
-      - Files that are put in place after the installation and before the restart, each in one step.
-      - Their former content, owner and mode are kept first. A file that did not exist is removed on the way back.
+      - Files to replace atomically between the installation and the restart.
+      - Their former content, owner and mode are kept first. A file that did not exist is removed in a rollback.
       - What dpkg leaves beside them (C(.dpkg-dist) and the like) is removed, in both directions. What was there before stays as it was.
     type: list
     elements: dict
@@ -106,67 +105,66 @@ options:
         type: path
         required: true
       dest:
-        description: Its place.
+        description: The destination path.
         type: path
         required: true
       owner:
-        description: Name or number of the owner. That of the former file when it is missing.
+        description: Owner name or id. Defaults to that of the replaced file.
         type: str
       group:
-        description: Name or number of the group. That of the former file when it is missing.
+        description: Group name or id. Defaults to that of the replaced file.
         type: str
       mode:
-        description: Mode in octal digits, for example V('0640'). That of the former file when it is missing, V('0644') for a new one.
+        description: Octal mode, for example V('0640'). Defaults to that of the replaced file, or V('0644').
         type: str
   keep:
     description:
-      - Files and folders that are copied while the service is stopped, such as the folder of the metadata. Keep them small, for the time
-        of copying is downtime. With O(stop_first), files that did not change for two seconds are copied before the stop, and only the
-        rest after it.
-      - On the way back they are put in place only if the new release never became ready. If it did, what is there holds acknowledged
-        changes. Then the old release is tried on it first. Only if it does not come up, the copy is put back, after what was there is
-        copied aside, and RV(notes) say so.
-      - See O(put_back) for releases whose data the old one does not read.
+      - Files and directories that are copied while the service is stopped, such as the directory of the metadata. Keep them small, for
+        the time of copying is downtime. With O(stop_first), files that did not change for two seconds are copied before the stop, and
+        only the rest after it.
+      - A rollback restores them if the new version never became ready. Otherwise they may hold acknowledged changes, so they are set
+        aside and restored only if the old version does not start on them. RV(notes) reports that.
+      - See O(put_back) for versions whose data the old one does not read.
     type: list
     elements: path
     default: []
   put_back:
     description:
-      - V(always), for a release that changes what the old one does not read any more (InfluxDB 0.8), puts the copy of O(keep) back on
-        every way back. What was there is renamed, with the ending C(.dbfleet-aside-1) and so on, and RV(notes) say so.
+      - V(always) restores O(keep) in every rollback, for versions whose data the old one cannot read (InfluxDB 0.8). The current data
+        gets the suffix C(.dbfleet-aside-N), and RV(notes) reports that.
       - A path of O(keep) that did not exist before is renamed likewise. None of them may be a mount point. Needs O(stop_first).
     type: str
     choices: [if_needed, always]
     default: if_needed
   folders:
     description:
-      - Folders in which the data of the service lies. Scripts of packages may give them to another user, or to everybody. Owner and mode
-        are put right before the service starts, in both directions, and those of the folders that these lie in.
-      - Paths that are not there do not matter.
+      - The service's data directories. If package scripts change the owner or mode of these or their parents, that is undone before each
+        start.
+      - Missing paths are ignored.
       - The runtime directory C(/var/run/SERVICE) need not be listed. It is always restored if a package script removes it.
     type: list
     elements: path
     default: []
   keep_unit:
     description:
-      - Unit, init script and environment files of the service stay as they were if they had been changed on the node. V(true) keeps them in
-        any case, where the unit of the new release is not wanted. On the way back, they are always those of before.
+      - Keep the unit, init script and environment files even if they are unedited. Edited ones are always kept, and a rollback restores
+        all of them.
     type: bool
     default: false
   left_by_new:
     description:
-      - What the new release adds to the data and the old one would misread. On the way back it is moved beside
-        O(left_by_new[].folder), with the ending C(.dbfleet-aside), after the new release was stopped, and RV(notes) say so.
+      - What the new version adds to the data and the old one would misread. In a rollback it is moved beside O(left_by_new[].folder),
+        with the ending C(.dbfleet-aside), after the new version was stopped, and RV(notes) say so.
     type: list
     elements: dict
     default: []
     suboptions:
       folder:
-        description: The folder.
+        description: The directory.
         type: path
         required: true
       pattern:
-        description: What to look for in it, as in a shell, for example V(*/_series).
+        description: A glob pattern, for example V(*/_series).
         type: str
         required: true
   storage:
@@ -200,28 +198,28 @@ options:
         default: inmem
   metastore:
     description:
-      - For InfluxDB 0.10 and 0.11, whose metastore later releases do not read. After the stop, the new program restores it from a backup,
+      - For InfluxDB 0.10 and 0.11, whose metastore later versions do not read. After the stop, the new program restores it from a backup,
         as M(dbfleet.upgrade.influxdb_metastore_restore) does; O(metastore.meta_dir) has to be among O(keep).
       - A backup that is out of date is refused before anything is changed, and once more after the stop.
-      - On the way back the copy of the folder is always put back, for the old release would start empty on what the new one left. What was
-        there is copied aside. Shards that the backup does not know are moved beside their folder (C(.dbfleet-aside)), or their numbers
-        would be given twice.
+      - In a rollback the copy of the directory is always restored, for the old version would start empty on what the new one left. What
+        was there is copied aside. Shards that the backup does not know are moved beside their directory (C(.dbfleet-aside)), or their
+        numbers would be given twice.
     type: dict
     suboptions:
       meta_dir:
-        description: The server's metadata folder.
+        description: The server's metadata directory.
         type: path
         required: true
       data_dir:
-        description: Its data folder.
+        description: Its data directory.
         type: path
         required: true
       wal_dir:
-        description: Its WAL folder.
+        description: Its WAL directory.
         type: path
         required: true
       backup:
-        description: The proved backup, a meta.NN, alone in its folder. See M(dbfleet.upgrade.influxdb_metastore_backup).
+        description: The verified backup, a meta.NN, alone in its directory. See M(dbfleet.upgrade.influxdb_metastore_backup).
         type: path
         required: true
       sha256:
@@ -233,11 +231,11 @@ options:
         type: str
         required: true
       program:
-        description: The server program of the new release, once it is installed.
+        description: The server program of the new version, once it is installed.
         type: path
         default: /usr/bin/influxd
       owner:
-        description: The user of the service, who is given the metadata folder.
+        description: The user of the service, who is given the metadata directory.
         type: str
         required: true
       group:
@@ -246,22 +244,22 @@ options:
         required: true
   shards:
     description:
-      - For InfluxDB. Shards in the formats b1 and bz1, which no release from 0.11 on reads, are converted while the service is stopped, as
-        M(dbfleet.upgrade.influxdb_convert_shards) does.
-      - On the way back the former files are put back, except for shards that were written to since. These stay in the format tsm1, which
+      - For InfluxDB. Shards in the formats b1 and bz1, which no version from 0.11 on reads, are converted while the service is stopped,
+        as M(dbfleet.upgrade.influxdb_convert_shards) does.
+      - In a rollback the former files are restored, except for shards that were written to since. These stay in the format tsm1, which
         0.10 reads too.
     type: dict
     suboptions:
       data_dir:
-        description: The server's data folder.
+        description: The server's data directory.
         type: path
         required: true
       wal_dir:
-        description: Its WAL folder.
+        description: Its WAL directory.
         type: path
         required: true
       program:
-        description: The influx_tsm that converts them. Not needed on the way back.
+        description: The influx_tsm that converts them. Not needed in a rollback.
         type: path
   snapshot:
     description:
@@ -291,53 +289,50 @@ options:
         type: bool
         default: false
   ready:
-    description: How to know that the new release serves.
+    description: The readiness probe of the new version.
     type: dict
     required: true
     suboptions: &ready
       url:
         description:
-          - URL on the node that is read until it answers with a status of 2xx, or of 401 if the answer names its version. Proxies are never
-            used.
-          - The service manager has to agree that the service is up, and to go on doing so for a second.
+          - URL that the node polls, without a proxy, until it returns 2xx, or 401 with a version.
+          - The service manager must also report the service as running for one second.
         type: str
         required: true
       version:
-        description: Version that the answer has to name in O(ready.header). A leading V(v) does not matter. Any version when empty.
+        description: The version required in O(ready.header), with or without a leading V(v). Empty accepts any.
         type: str
         default: ""
       header:
-        description: The header of the answer that names the version.
+        description: The header of the response that names the version.
         type: str
         default: X-Influxdb-Version
       field:
         description:
-          - Where the version stands in a JSON object that is the body of the answer, keys joined by dots, for example V(vendor.version).
-            The header counts only in an answer with 401 then.
+          - Dotted path of the version in a JSON response, for example V(vendor.version). The header is then used only with status 401.
         type: str
       certificate:
         description:
-          - For https, the file on the node that holds the server's own certificate as its first one. The server has to show this very
-            certificate. Nothing else is verified then.
+          - For HTTPS, a PEM file on the node whose first certificate the server must present. This replaces all other verification.
           - Without it, chain and host name are verified as usual.
         type: path
       ca_path:
-        description: File with the authorities to trust, for https without O(ready.certificate). Those of the system when it is missing.
+        description: CA certificates for HTTPS without O(ready.certificate). Defaults to the system's.
         type: path
       timeout:
-        description: Seconds to wait at most. A service that fails or crashes again and again is not waited for.
+        description: Timeout in seconds. A failed or crash-looping service ends the wait early.
         type: float
         default: 600
   rollback_ready:
     description:
-      - The same for the old release. It has to answer so before a swap begins, too.
-      - O(ready) without its version when it is missing.
+      - The readiness probe of the old version. It must also pass before an upgrade.
+      - Defaults to O(ready) without the version.
     type: dict
     suboptions: *ready
   rollback:
     description:
       - V(auto) undoes everything when something fails.
-      - V(manual) leaves the node as it is then and says where it stands.
+      - V(manual) leaves the node as it is and reports its state.
     type: str
     choices: [auto, manual]
     default: auto
@@ -345,14 +340,13 @@ options:
     description:
       - Stop the service before the installation, and keep it down until all files are in place, for packages whose own scripts start it
         (InfluxDB 0.7 and 0.8, CouchDB).
-      - With systemd, the unit is masked until the next boot at most (C(--runtime)) while the package is installed. If it runs afterwards
-        nonetheless, it is stopped, and RV(notes) say so.
+      - With systemd, a runtime drop-in blocks starts during the installation. If the service runs anyway, it is stopped, and RV(notes)
+        reports that.
     type: bool
     default: false
   serving:
     description:
-      - Whether the swap begins on a node that serves. V(false) is for one whose release cannot start, for example because it was installed
-        over data that it does not read. Its way back leads to what did not serve before, so O(rollback=manual) suits it.
+      - Require a healthy service first. Use V(false), with O(rollback=manual), if the installed version cannot start.
     type: bool
     default: true
   wait:
@@ -361,12 +355,11 @@ options:
     default: 20
   run:
     description:
-      - Any text that is the same for calls that belong together. The result of a finished swap is returned again to its own run. For any
-        other run, the node is looked at anew.
-      - The controller part of this module sets it.
+      - An id shared by related calls. They get the stored result of a finished swap; other calls inspect the node again.
+      - The action plugin sets it.
     type: str
   timeout:
-    description: Seconds until the controller stops waiting for the end and fails. The swap itself goes on.
+    description: Seconds until the controller stops waiting for the end and fails. The swap itself continues.
     type: int
     default: 3600
   reconnect_timeout:
@@ -402,7 +395,7 @@ EXAMPLES = r"""
       version: 1.3.9
   register: swap
 
-- name: A swap that failed and was undone has not failed as a task
+- name: Check the outcome, because a rolled-back swap does not fail the task
   ansible.builtin.fail:
     msg: "{{ swap.error }}"
   when: swap.outcome == 'restored'
@@ -410,20 +403,19 @@ EXAMPLES = r"""
 
 RETURN = r"""
 finished:
-  description: Whether the end was reached. Always true for a task, false only where the module is called without its controller part.
+  description: Whether the swap has finished. False only if the module is called without its action plugin.
   returned: always
   type: bool
   sample: true
 outcome:
   description:
-    - V(swapped), V(restored) (with an empty RV(error) when that was wanted, else after a failure), V(failed) (the task fails,
-      RV(error) says
-      where the node stands) or V(unchanged) (everything was as wanted). Empty while not finished.
+    - V(swapped), V(restored) (with RV(error) set if the upgrade failed), V(failed) (the task fails) or V(unchanged). Empty until
+      finished.
   returned: always
   type: str
   sample: swapped
 steps:
-  description: The steps in their order. Those of the way back begin with C(undo_).
+  description: The steps in their order. Those of the rollback begin with C(undo_).
   returned: always
   type: list
   elements: dict
@@ -448,7 +440,7 @@ step:
   sample: install
 downtime:
   description:
-    - Seconds from just before the stop of the service to the first ready answer, of the new release or of the restored one.
+    - Seconds from just before the stop of the service to the first ready answer, of the new version or of the restored one.
     - 0 when the service was not stopped, V(null) when it is not known because the process of the swap was killed.
   returned: always
   type: float
@@ -466,27 +458,27 @@ error:
   type: str
   sample: ""
 notes:
-  description: What else is worth knowing, such as a process that the package's own scripts restarted.
+  description: Further messages, such as that a package script restarted the service.
   returned: always
   type: list
   elements: str
   sample: []
 served_by_new:
-  description: Whether the new release was ready at any time, so that it may hold acknowledged changes.
+  description: Whether the new version was ready at any time, so that it may hold acknowledged changes.
   returned: always
   type: bool
   sample: true
 kept:
-  description: The copies for the way back.
+  description: The copies for the rollback.
   returned: always
   type: dict
   sample: {dir: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3/swap, files: [/etc/influxdb/influxdb.conf, /var/lib/influxdb/meta]}
   contains:
     dir:
-      description: Folder of the copies.
+      description: Directory of the copies.
       type: str
     files:
-      description: The files and folders of which it holds a copy.
+      description: The files and directories of which it holds a copy.
       type: list
       elements: str
 log_tail:

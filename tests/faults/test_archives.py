@@ -48,7 +48,7 @@ log-enabled = false
 [monitor]
 store-enabled = false
 """
-HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"'
+HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"\npurge-interval = "2s"'
 META = '[meta]\ndir = "/srv/db/meta"\n#auth-enabled = true\ninternal-shared-secret = "lab"'
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the programs of a node. A parameter of everything that runs one, so that tests can answer in its place."""
+"""Runs commands on a node. Callers take the runner as a parameter, so that tests can replace it."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies of files and folders, made once, complete or not at all, and proved by their digests."""
+"""Atomic, checksummed backups of files and directories."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MANIFEST = "copies.json"
-"""A folder that holds it holds every copy it lists."""
+"""Its presence marks a complete backup."""
 
 CLEANED = "cleaned.json"
 """Marks a backup that cleanup has begun to remove. What remains of it cannot be used for a rollback."""
@@ -52,7 +52,7 @@ def regular_files(path):
 
 def read(dest):
     # type: (str) -> Dict[str, Any]
-    """Return what a folder of copies lists, or an empty dict where none was completed."""
+    """Return a backup's manifest, or {} if the backup is incomplete."""
     try:
         with io.open(os.path.join(dest, MANIFEST), encoding="utf-8") as stream:
             return json.load(stream)
@@ -62,7 +62,7 @@ def read(dest):
 
 def verify(dest):
     # type: (str) -> Dict[str, Any]
-    """Return the manifest of a folder of copies after reading every copy again.
+    """Return the manifest of a directory of copies after reading every copy again.
 
     Raises FleetError naming the first copy that is missing or not what was copied.
     """
@@ -73,32 +73,32 @@ def verify(dest):
             raise FleetError(
                 "The kept copy {0} of {1} is missing or damaged".format(copy, entry["path"]),
                 "sha256 " + entry["sha256"],
-                "move {0} aside and run again: a new copy is taken while the node still runs the old release".format(dest),
+                "move {0} aside and run again: a new copy is taken while the node still runs the old version".format(dest),
             )
     return manifest
 
 
-def make_room(folder, attempt):
+def make_room(directory, attempt):
     # type: (str, str) -> None
-    """Move the copies of an earlier attempt aside if a change used them: its way back is among them. Remove those that none used."""
-    if os.path.isdir(os.path.join(folder, "swap")):
-        os.rename(folder, "{0}~{1}".format(folder, attempt))
-    elif os.path.isdir(folder):
-        shutil.rmtree(folder)
+    """Rename an earlier attempt's backup if a swap used it; otherwise remove it."""
+    if os.path.isdir(os.path.join(directory, "swap")):
+        os.rename(directory, "{0}~{1}".format(directory, attempt))
+    elif os.path.isdir(directory):
+        shutil.rmtree(directory)
 
 
 def keep(paths, dest):
     # type: (List[str], str) -> Dict[str, Any]
-    """Copy the regular files at or below paths into the new folder dest, with owner and mode, and return the manifest.
+    """Copy the regular files at or below paths into the new directory dest, with owner and mode, and return the manifest.
 
-    A path that does not exist is listed as absent. The folder appears when it is complete; what a dead run left beside
-    it under the name dest.partial is taken anew. Raises FleetError where dest holds something else.
+    A path that does not exist is listed as absent. The directory appears when it is complete; what a dead run left beside
+    it under the name dest.partial is taken again. Raises FleetError if dest holds something else.
     """
     if os.path.isdir(dest) and os.listdir(dest):
         raise FleetError(
-            "{0} holds files that are no set of copies".format(dest),
-            "a folder that does not exist yet",
-            "move it aside or name another folder",
+            "{0} contains files that are not a backup".format(dest),
+            "a directory that does not exist yet",
+            "move it aside or name another directory",
         )
     partial = dest.rstrip("/") + ".partial"
     shutil.rmtree(partial, ignore_errors=True)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which of the many lines that a failing program prints say why."""
+"""Extracts the cause of a failure from a program's output."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,7 +18,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LONGEST = 500
-"""Characters of what is quoted: Erlang prints whole states."""
+"""Maximum length of a quote. Erlang prints whole process states."""
 
 DPKG_ERROR = re.compile("^dpkg: error(?: processing (?:archive|package) .*)?:")
 DPKG_PROGRESS = re.compile(
@@ -33,7 +33,7 @@ WORST = (
     re.compile(r"\[ALERT\]|\[critical\]|\[emergency\]|\[error\]|\[E\]|\[EROR\]|\blvl=error\b", re.IGNORECASE),
     re.compile("error|fail|denied|cannot|not found|no such|refused|invalid|panic|fatal|broken|aborting", re.IGNORECASE),
 )
-"""What a complaint looks like, the surest sign first."""
+"""Patterns of error lines, the most reliable first."""
 
 CRASH = re.compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")
 SIGNAL = re.compile(r"^\[signal SIG")
@@ -50,10 +50,7 @@ def excerpt(lines, count):
 
 def complaint(lines):
     # type: (List[str]) -> str
-    """Return what says why a program failed, in one line; "" where nothing does.
-
-    The first complaint of its kind counts: later ones follow from it, or belong to the next try.
-    """
+    """Return the line that explains a failure, or "". The first match counts; later ones are consequences or retries."""
     lines = [line.rstrip() for line in lines if line.strip()]
     for number, line in enumerate(lines):
         if DPKG_ERROR.match(line):
@@ -69,14 +66,14 @@ def complaint(lines):
 
 def said(result):
     # type: (Result) -> str
-    """Return what to quote of a program that ended and failed: its complaint, else its last words."""
+    """Return the error line of a failed program, or else the end of its output."""
     lines = [line for line in (result.out + result.err).splitlines() if line.strip()]
     return complaint(lines) or (lines or ["no message"])[-1].strip()[:LONGEST]
 
 
 def _of_dpkg(lines, number):
     # type: (List[str], int) -> str
-    """Return what dpkg says below the line with its error, and before it what it had found, or what the package's script said last."""
+    """Return dpkg's error with its context: the unmet dependency, or the last output of the package script."""
     first = DPKG_ERROR.sub("", lines[number]).strip()
     below = [first] if first else []
     for line in lines[number + 1 :]:

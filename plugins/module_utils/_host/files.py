@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Files and folders of a node: copied with owner and mode, compared, and replaced in one step."""
+"""Files and directories of a node: copied with owner and mode, compared, and replaced atomically."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,7 +20,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEW = ".dbfleet-new"
-"""Ending of a file that is about to replace another of the same folder."""
+"""Ending of a file that is about to replace another of the same directory."""
 
 TIME_SLACK = 0.001
 """Seconds by which the time of a copy may differ from the one that it was given: Python 2.7 keeps no nanoseconds."""
@@ -28,7 +28,7 @@ TIME_SLACK = 0.001
 
 def digest_of(path):
     # type: (str) -> str
-    """The SHA-256 of a file, read in pieces."""
+    """Return the SHA-256 of a file, read in pieces."""
     found = hashlib.sha256()
     with open(path, "rb") as source:
         for piece in iter(lambda: source.read(1 << 20), b""):
@@ -38,7 +38,7 @@ def digest_of(path):
 
 def properties(path):
     # type: (str) -> Dict[str, Any]
-    """What names a file's state: content, owner, mode."""
+    """Return a file's digest, owner and mode."""
     info = os.stat(path)
     return {"sha256": digest_of(path), "uid": info.st_uid, "gid": info.st_gid, "mode": stat.S_IMODE(info.st_mode)}
 
@@ -51,33 +51,33 @@ def ownership(path):
 
 def own_again(wanted):
     # type: (Dict[str, Any]) -> bool
-    """Give a folder the ownership that was noted of it; False where it has that still.
+    """Restore a directory's recorded owner and mode; return whether they had changed.
 
-    below: what lies in it was given away with it, and comes back with it. Links to folders are followed, as chown -R -L does.
+    With below, its content is restored too. Links to directories are followed, as by chown -R -L.
     """
     now = ownership(wanted["path"]) if os.path.isdir(wanted["path"]) else wanted
     changed = [name for name in ("uid", "gid", "mode") if now[name] != wanted[name]]
     if not changed:
         return False
     if wanted["below"] and changed != ["mode"]:
-        _give(wanted["path"], (now["uid"], now["gid"]), (wanted["uid"], wanted["gid"]), set())
+        _chown_tree(wanted["path"], (now["uid"], now["gid"]), (wanted["uid"], wanted["gid"]), set())
     os.chown(wanted["path"], wanted["uid"], wanted["gid"])
     os.chmod(wanted["path"], wanted["mode"])
     return True
 
 
-def _give(folder, giver, taker, seen):
+def _chown_tree(directory, giver, taker, seen):
     # type: (str, Tuple[int, int], Tuple[int, int], Set[Tuple[int, int]]) -> None
-    """Give what belongs to giver below a folder to taker; a running server adds and removes files meanwhile."""
-    for name in os.listdir(folder):
-        path = os.path.join(folder, name)
+    """Change the owner of giver's files to taker, recursively. A running server may add and remove files meanwhile."""
+    for name in os.listdir(directory):
+        path = os.path.join(directory, name)
         try:
             info = os.stat(path)
             if (info.st_uid, info.st_gid) == giver:
                 os.chown(path, taker[0], taker[1])
             if stat.S_ISDIR(info.st_mode) and (info.st_dev, info.st_ino) not in seen:
                 seen.add((info.st_dev, info.st_ino))
-                _give(path, giver, taker, seen)
+                _chown_tree(path, giver, taker, seen)
         except OSError as error:
             if error.errno != errno.ENOENT:
                 raise
@@ -85,10 +85,9 @@ def _give(folder, giver, taker, seen):
 
 def replace_file(source, dest, uid, gid, mode, mtime=None):
     # type: (str, str, int, int, int, Optional[float]) -> None
-    """Put a copy of source in the place of dest: at any moment there is the whole old file or the whole new one.
+    """Atomically replace dest, or the target of that link, with a copy of source.
 
-    Nobody but root can read the new file before it has its owner and mode; a link is followed, not replaced. mtime: the time of its last
-    change, for one that comes back; else it is now.
+    Only root can read the copy until it has its owner and mode. mtime defaults to now.
     """
     discard_new(dest)
     dest = os.path.realpath(dest)
@@ -126,7 +125,7 @@ def _discard(path):
 
 def copy_entry(source, target):
     # type: (str, str) -> None
-    """Copy a file, link or folder with owners, modes and times; sockets and pipes hold nothing and are left out."""
+    """Copy a file, link or directory with owners, modes and times; sockets and pipes hold nothing and are left out."""
     info = os.lstat(source)
     if stat.S_ISLNK(info.st_mode):
         os.symlink(os.readlink(source), target)
@@ -138,10 +137,10 @@ def copy_entry(source, target):
         shutil.copyfile(source, target)
     else:
         return
-    _like(target, info)
+    _copy_metadata(target, info)
 
 
-def _like(target, info):
+def _copy_metadata(target, info):
     # type: (str, os.stat_result) -> None
     os.lchown(target, info.st_uid, info.st_gid)
     if not stat.S_ISLNK(info.st_mode):
@@ -151,7 +150,7 @@ def _like(target, info):
 
 def copy_settled(source, target, before):
     # type: (str, str, float) -> None
-    """Copy the files that were last changed before a time (since 1970), of a folder that is in use: files of it may vanish meanwhile."""
+    """Copy the files that were last changed before a time (since 1970), of a directory that is in use: files of it may vanish meanwhile."""
     try:
         info = os.lstat(source)
         if stat.S_ISDIR(info.st_mode):
@@ -160,7 +159,7 @@ def copy_settled(source, target, before):
                 copy_settled(os.path.join(source, name), os.path.join(target, name), before)
         elif stat.S_ISREG(info.st_mode) and info.st_mtime < before:
             shutil.copyfile(source, target)
-            _like(target, info)
+            _copy_metadata(target, info)
     except EnvironmentError as error:
         if error.errno != errno.ENOENT:
             raise
@@ -168,7 +167,7 @@ def copy_settled(source, target, before):
 
 def mirror_entry(source, target, settled=None):
     # type: (str, str, Optional[float]) -> None
-    """Make target what source is. A folder stays and its content is replaced, so that a mount point can be one.
+    """Make target what source is. A directory stays and its content is replaced, so that a mount point can be one.
 
     settled: a time since 1970. Files that were last changed before it, and have the same size and time in target, are the same.
     """
@@ -185,7 +184,7 @@ def mirror_entry(source, target, settled=None):
         remove_entry(os.path.join(target, name))
     for name in sorted(wanted):
         mirror_entry(os.path.join(source, name), os.path.join(target, name), settled)
-    _like(target, info)
+    _copy_metadata(target, info)
 
 
 def _is_settled(info, target, settled):
@@ -216,7 +215,7 @@ def remove_entry(path):
 
 def survey(path):
     # type: (str) -> List[List[Any]]
-    """Everything that makes a file or folder what it is, times left out, in a fixed order; [] where there is nothing."""
+    """Return a sorted listing with types, digests, owners and modes; [] if the path does not exist."""
     return sorted(_survey(path, "")) if os.path.lexists(path) else []
 
 
@@ -254,7 +253,7 @@ def sync_tree(path):
 
 def sync_folder(path):
     # type: (str) -> None
-    """Wait until a file, or the list of what is in a folder, is on disk."""
+    """Flush a file or a directory to disk."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
         os.fsync(descriptor)

@@ -101,7 +101,7 @@ def _write(descriptor, path, size, text):
     # type: (int, str, int, bytes) -> None
     if os.write(descriptor, text) != len(text):
         os.ftruncate(descriptor, size)
-        raise FleetError("{0} takes no more".format(path), "room for one line", "make room on its file system and run again")
+        raise FleetError("{0} cannot be appended to".format(path), "disk space for one line", "free disk space and run again")
     os.fsync(descriptor)
 
 

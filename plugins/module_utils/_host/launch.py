@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Programs that may start daemons, and what the kernel knows about the process that serves a port."""
+"""Launches commands that may start daemons, and finds the process that listens on a port."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Process = collections.namedtuple("Process", ["pid", "ticks", "started", "replaced"])
-"""ticks: start in clock ticks since boot (pid and ticks name a process for good); started: the same as epoch seconds;
+"""ticks: start in clock ticks since boot (pid and ticks name a process permanently); started: the same as epoch seconds;
 replaced: its program is no longer the one on disk, as after the installation of another version."""
 
 LISTEN = "0A"
@@ -32,7 +32,7 @@ LISTEN = "0A"
 
 def monotonic():
     # type: () -> float
-    """Seconds from a clock that nobody sets; the wall clock where Python 2.7 has no other."""
+    """Return monotonic seconds, or the wall clock on Python 2.7."""
     return getattr(time, "monotonic", time.time)()
 
 
@@ -73,10 +73,7 @@ def _default_sigpipe():
 
 def finish(process, limit, clock=monotonic, sleep=time.sleep):
     # type: (Any, float, Any, Any) -> Optional[int]
-    """The exit code of a launched program, None where it still runs after limit seconds.
-
-    Looks often at first and less often later: what is short is noticed within 2 ms, for that may be downtime.
-    """
+    """Return the exit code, or None after limit seconds. Polling starts at 2 ms, because the wait may be downtime."""
     begun = clock()
     while process.poll() is None:
         waited = clock() - begun
@@ -95,7 +92,7 @@ class Processes(object):
 
     def serving(self, port):
         # type: (int) -> Optional[Process]
-        """The process that listens on port, None where there is none."""
+        """Return the process that listens on port, None if there is none."""
         sockets = self._listening(port)
         for pid in sorted(int(name) for name in os.listdir(self.proc) if name.isdigit()) if sockets else []:
             if sockets & self._sockets_of(pid):
@@ -104,7 +101,7 @@ class Processes(object):
 
     def alive(self, process):
         # type: (Process) -> bool
-        """Is it still this very process, and not another that got its number?"""
+        """Return whether the process still exists and its pid was not reused."""
         stat = self._stat(process.pid)
         return stat is not None and stat[0] != "Z" and int(stat[19]) == process.ticks
 
@@ -121,7 +118,7 @@ class Processes(object):
 
     def _stat(self, pid):
         # type: (int) -> Optional[List[str]]
-        """The fields of /proc/PID/stat after the name, which may itself hold blanks and brackets: state is 0, start is 19."""
+        """Return the fields of /proc/PID/stat after the name, which may itself hold blanks and brackets: state is 0, start is 19."""
         try:
             with open(os.path.join(self.proc, str(pid), "stat")) as source:
                 return source.read().rpartition(")")[2].split()
@@ -148,11 +145,11 @@ class Processes(object):
 
     def _sockets_of(self, pid):
         # type: (int) -> Set[str]
-        folder = os.path.join(self.proc, str(pid), "fd")
+        directory = os.path.join(self.proc, str(pid), "fd")
         found = set()
         try:
-            for name in os.listdir(folder):
-                found.add(os.readlink(os.path.join(folder, name)))
+            for name in os.listdir(directory):
+                found.add(os.readlink(os.path.join(directory, name)))
         except OSError:
             pass  # the process ended meanwhile
         return found
@@ -160,7 +157,7 @@ class Processes(object):
 
 def listening(table, port):
     # type: (str, int) -> Set[str]
-    """The sockets of /proc/net/tcp that listen on port, named as /proc/PID/fd names them."""
+    """Return the sockets of /proc/net/tcp that listen on port, named as /proc/PID/fd names them."""
     found = set()
     for line in table.splitlines()[1:]:
         fields = line.split()

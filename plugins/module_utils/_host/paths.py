@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Paths of a node, whose names may be in any encoding: what is there, how much room there is, and moving something out of the way."""
+"""File system helpers for paths in any encoding."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,29 +24,29 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def local(text):
     # type: (str) -> str
-    """A path as the functions of os want it. They differ where Python 3.6 runs in the locale C and takes everything for ASCII."""
+    """Convert a path for the os module. Python 3.6 assumes ASCII in the C locale."""
     return os.fsdecode(to_bytes(text)) if hasattr(os, "fsdecode") else to_bytes(text)
 
 
 def plain(path):
     # type: (str) -> str
-    """The text of a path that came from os, whatever the locale."""
+    """Convert a path from the os module to text, in any locale."""
     return to_native(to_bytes(path))
 
 
-def listed(folder):
+def listed(directory):
     # type: (str) -> List[str]
     try:
-        return sorted(os.listdir(folder))
+        return sorted(os.listdir(directory))
     except OSError as error:
         if error.errno == errno.ENOENT:
             return []
-        raise unreadable(folder, error)
+        raise unreadable(directory, error)
 
 
 def status(path, follow):
     # type: (str, bool) -> Optional[os.stat_result]
-    """What the file system says of path, None if it is not there."""
+    """Return the stat result of a path, or None if it does not exist."""
     try:
         return os.stat(path) if follow else os.lstat(path)
     except OSError as error:
@@ -64,14 +64,11 @@ def unreadable(path, error):
     )
 
 
-def move_aside(path, folder):
+def move_aside(path, directory):
     # type: (str, str) -> str
-    """Move what lies in a folder beside that folder, and return its new place.
-
-    As a rule that is the same file system, where a move takes no time and no room.
-    """
-    aside = "{0}.dbfleet-aside".format(folder.rstrip(os.sep))
-    place = wanted = os.path.join(aside, os.path.relpath(path, folder))
+    """Move an entry to a sibling of its directory, usually on the same file system, and return the new path."""
+    aside = "{0}.dbfleet-aside".format(directory.rstrip(os.sep))
+    place = wanted = os.path.join(aside, os.path.relpath(path, directory))
     if not os.path.isdir(os.path.dirname(place)):
         os.makedirs(os.path.dirname(place), 0o700)
     number = 1

@@ -31,16 +31,16 @@ DELETED = " (deleted)"
 
 def read_text(path):
     # type: (str) -> str
-    """Return the text of a file, or an empty text where it cannot be read: a process may end while it is looked at."""
+    """Return the text of a file, or an empty text where it cannot be read: a process may end while it is inspected."""
     try:
         return read(path)
     except (IOError, OSError):
         return ""
 
 
-def as_owner(folder, read):
+def as_owner(directory, read):
     # type: (str, Callable[[], str]) -> str
-    """Return read(), which looks at the process of folder; where that is denied to root, do it as the process's user.
+    """Return read(), which inspects the process of directory; where that is denied to root, do it as the process's user.
 
     In a container without CAP_SYS_PTRACE, root may not look into the processes of others, but their owners may.
     """
@@ -50,7 +50,7 @@ def as_owner(folder, read):
         if error.errno not in (errno.EACCES, errno.EPERM) or os.geteuid() != 0:
             raise
     group = os.getegid()
-    uid, gid = _owner(folder)
+    uid, gid = _owner(directory)
     try:
         os.setegid(gid)
         os.seteuid(uid)
@@ -110,10 +110,10 @@ def group_name(gid):
 
 def environment(pid, prefix, proc="/proc"):
     # type: (int, str, str) -> Optional[Dict[str, str]]
-    """Return the variables of a running process that begin with prefix, secrets masked; None where they cannot be read."""
-    folder = "{0}/{1}".format(proc, pid)
+    """Return the variables of a running process that begin with prefix, secrets masked; None if they cannot be read."""
+    directory = "{0}/{1}".format(proc, pid)
     try:
-        text = as_owner(folder, lambda: read(folder + "/environ"))
+        text = as_owner(directory, lambda: read(directory + "/environ"))
     except (IOError, OSError):
         return None
     pairs = [entry.partition("=") for entry in text.split("\0")]
@@ -147,34 +147,34 @@ def units(pid, proc="/proc"):
 
 def service_unit(pid, proc="/proc"):
     # type: (int, str) -> Optional[str]
-    """Return the name of the systemd service that a process belongs to, None where it is of none."""
+    """Return the name of the systemd service that a process belongs to, None if it is of none."""
     services = [unit for unit in units(pid, proc) if unit.endswith(".service") and not unit.startswith("user@")]
     return services[-1] if services else None
 
 
 def _is_contained(pid, proc):
     # type: (int, str) -> bool
-    """Does a process have its own numbers of processes, as those of a container do? Kernels that cannot tell have none."""
-    folder = "{0}/{1}".format(proc, pid)
+    """Does a process have its own numbers of processes, as those of a container do? Kernels that cannot report have none."""
+    directory = "{0}/{1}".format(proc, pid)
     try:
-        return as_owner(folder, lambda: os.readlink(folder + "/ns/pid")) != os.readlink(proc + "/self/ns/pid")
+        return as_owner(directory, lambda: os.readlink(directory + "/ns/pid")) != os.readlink(proc + "/self/ns/pid")
     except OSError:
         return False
 
 
 def _process(pid, program, proc):
     # type: (int, str, str) -> Optional[Dict[str, Any]]
-    folder = "{0}/{1}".format(proc, pid)
-    args = [arg for arg in read_text(folder + "/cmdline").split("\0") if arg]
+    directory = "{0}/{1}".format(proc, pid)
+    args = [arg for arg in read_text(directory + "/cmdline").split("\0") if arg]
     if not args:  # a kernel thread, or it ended
         return None
-    exe = _executable(folder, args[0])
+    exe = _executable(directory, args[0])
     if exe is None:
         return None
     path = _program_path(exe, args, program)
     if path is None:
         return None
-    uid, gid = _owner(folder)
+    uid, gid = _owner(directory)
     return {
         "pid": pid,
         "exe": path,
@@ -182,15 +182,15 @@ def _process(pid, program, proc):
         "args": mask_args(args),
         "user": user_name(uid),
         "group": group_name(gid),
-        "started": _started(folder, proc),
+        "started": _started(directory, proc),
     }
 
 
-def _executable(folder, called):
+def _executable(directory, called):
     # type: (str, str) -> Optional[str]
-    """Return the file that a process runs, None where it ended meanwhile; where nobody may see it, the name it was called by."""
+    """Return the file that a process runs, None if it ended meanwhile; where nobody may see it, the name it was called by."""
     try:
-        return as_owner(folder, lambda: os.readlink(folder + "/exe"))
+        return as_owner(directory, lambda: os.readlink(directory + "/exe"))
     except OSError as error:
         return called if error.errno in (errno.EACCES, errno.EPERM) else None
 
@@ -216,19 +216,19 @@ def _program_path(exe, args, program):
     return script if os.path.basename(script) == program and not script.startswith("/etc/") else None
 
 
-def _owner(folder):
+def _owner(directory):
     # type: (str) -> Any
     """Return the effective uid and gid of a process."""
-    status = read_text(folder + "/status")
+    status = read_text(directory + "/status")
     ids = [re.search(r"^" + key + r":\s+\d+\s+(\d+)", status, re.MULTILINE) for key in ("Uid", "Gid")]
     return tuple(int(match.group(1)) if match else -1 for match in ids)
 
 
-def _started(folder, proc):
+def _started(directory, proc):
     # type: (str, str) -> Optional[float]
     """Return when a process started, in seconds since 1970: the 22nd field of its stat, in ticks since the boot."""
     boot = re.search(r"^btime (\d+)", read_text(proc + "/stat"), re.MULTILINE)
-    fields = read_text(folder + "/stat").rpartition(")")[2].split()
+    fields = read_text(directory + "/stat").rpartition(")")[2].split()
     if not boot or len(fields) < 20:
         return None
     return round(int(boot.group(1)) + int(fields[19]) / os.sysconf("SC_CLK_TCK"), 2)

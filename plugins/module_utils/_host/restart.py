@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a restart of a service would find, where that is not what its running process goes by.
+"""Compares a running service with how systemd would start it now. Read-only.
 
-A server may have run for years. What was changed since (its unit, its environment, its limits) counts from the next start on, and an
-upgrade is a start. Reads only; of a service that systemd does not know, an init script decides, and there is nothing to compare.
+Changes to the unit, environment and limits take effect at the next start, which an upgrade triggers. Init scripts cannot be compared.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,38 +24,38 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 VARIABLE = re.compile(r"\$(?:\{(\w+)\}|(\w+))")
 CLOCK_SLACK = 2.0
-"""Seconds: when a process started is known by the whole second of the boot."""
+"""Seconds. The boot time, and so a process's start time, has a resolution of one second."""
 
 
 def prevented(shown, root=""):
     # type: (Dict[str, str], str) -> List[str]
-    """Why the service could not be started at all. shown: the unit's properties."""
+    """Return the reasons why the service cannot start. shown: the unit's properties."""
     program = _program(shown)
     found = []
     if any(shown.get(name, "").startswith("masked") for name in ("LoadState", "UnitFileState")):
         found.append("its unit is masked")
     if program and not os.access(root + program, os.X_OK):
-        found.append("its start command {0} is not there, or not executable".format(program))
+        found.append("its start command {0} does not exist or is not executable".format(program))
     return found
 
 
 def differences(shown, files, process, proc="/proc"):
     # type: (Dict[str, str], List[str], Dict[str, Any], str) -> List[str]
-    """What the next start would do in another way than the running process was started. files: the environment files."""
+    """Return how the next start would differ from the running process. files: the environment files."""
     if shown.get("NeedDaemonReload") == "yes":
         return ["its unit was changed since systemd read it (systemctl daemon-reload shows what that means)"]
-    folder = "{0}/{1}".format(proc, process["pid"])
+    directory = "{0}/{1}".format(proc, process["pid"])
     then = environment(shown.get("Environment", ""), files)
     found = list(_user(shown, process))
-    found += _arguments(shown, then, _words(folder, "cmdline"), process["exe"])
-    found += _variables(then, dict(entry.partition("=")[::2] for entry in _words(folder, "environ")))
-    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text(folder + "/limits"))
-    return found + ["{0} was changed since".format(path) for path in _newer(_words(folder, "cmdline"), process["started"])]
+    found += _arguments(shown, then, _words(directory, "cmdline"), process["exe"])
+    found += _variables(then, dict(entry.partition("=")[::2] for entry in _words(directory, "environ")))
+    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text(directory + "/limits"))
+    return found + ["{0} was changed since".format(path) for path in _newer(_words(directory, "cmdline"), process["started"])]
 
 
 def environment(stated, files):
     # type: (str, List[str]) -> Dict[str, str]
-    """The variables that the unit gives to its process: those of Environment=, then those of its files (systemd.exec(5))."""
+    """Return the variables that the unit gives to its process: those of Environment=, then those of its files (systemd.exec(5))."""
     found = dict(entry.partition("=")[::2] for entry in _split(stated))
     for path in files:
         lines = [line.strip() for line in procfs.read_text(path).splitlines()]
@@ -79,11 +78,11 @@ def _split(text):
         return text.split()
 
 
-def _words(folder, name):
+def _words(directory, name):
     # type: (str, str) -> List[str]
-    """The parts of a file of /proc that are separated by a zero; none where nobody may read it."""
+    """Split a NUL-separated file in /proc; empty if it is unreadable."""
     try:
-        text = procfs.as_owner(folder, lambda: procfs.read("{0}/{1}".format(folder, name)))
+        text = procfs.as_owner(directory, lambda: procfs.read("{0}/{1}".format(directory, name)))
     except (IOError, OSError):
         return []
     return [word for word in text.split("\0") if word]
@@ -91,7 +90,7 @@ def _words(folder, name):
 
 def _command(shown):
     # type: (Dict[str, str]) -> List[str]
-    """The start command in { path=... ; argv[]=... ; ... }."""
+    """Return the start command in { path=... ; argv[]=... ; ... }."""
     match = re.search(r"argv\[\]=(.*?) ;", shown.get("ExecStart", "") + " ;")
     return match.group(1).split() if match else []
 
@@ -112,7 +111,7 @@ def _user(shown, process):
 
 def _arguments(shown, then, args, exe):
     # type: (Dict[str, str], Dict[str, str], List[str], str) -> List[str]
-    """A start command that is a script of its own may call the program in any way. A program that is one follows its interpreter."""
+    """Compare the command lines, unless a wrapper script starts the server."""
     names = [os.path.basename(word) for word in args]
     name = os.path.basename(exe)
     if not args or os.path.basename(_program(shown)) != name:
@@ -127,7 +126,7 @@ def _arguments(shown, then, args, exe):
 
 def _variables(then, now):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """Values may be secrets, so that only names are told. What nobody can read is no difference."""
+    """Compare the environment if it is readable. Only names are reported, because values may be secret."""
     changed = [name for name in sorted(then) if now and now.get(name, "") != then[name]]
     return ["{0} would have another value than it has now".format(", ".join(changed))] if changed else []
 
@@ -137,12 +136,12 @@ def _limit(wanted, limits):
     match = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE)
     if not match or not wanted.isdigit() or int(wanted) >= int(match.group(1)):
         return []
-    return ["it may have {0} files open, and could have {1} then".format(match.group(1), wanted)]
+    return ["its open file limit is {0}, and would be {1}".format(match.group(1), wanted)]
 
 
 def _newer(args, started):
     # type: (List[str], Optional[float]) -> List[str]
-    """The files among the arguments, such as the configuration, that were changed after the start."""
+    """Return the files among the arguments, such as the configuration, that were changed after the start."""
     paths = [word.rpartition("=")[2] for word in args[1:]]
     files = [path for path in paths if path.startswith("/") and os.path.isfile(path)]
     return [path for path in files if started is not None and os.stat(path).st_mtime > started + CLOCK_SLACK]

@@ -25,7 +25,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def state(state_dir):
     # type: (str) -> Dict[str, Any]
-    """Return what the state folder holds."""
+    """Return what the state directory holds."""
     lines = journal.read_journal(os.path.join(state_dir, journal.NAME))
     return {
         "exists": os.path.isdir(state_dir),
@@ -41,7 +41,7 @@ def state(state_dir):
 
 def swap(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return how far the last swap came, and whether it still runs; None where there was none."""
+    """Return how far the last swap came, and whether it still runs; None if there was none."""
     path = os.path.join(state_dir, "swap.json")
     if not os.path.exists(path):
         return None
@@ -55,7 +55,7 @@ def swap(state_dir):
 
 def installation(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return which installer's run took the old release away last, and whether it has ended; None where none did."""
+    """Return id and completion of the last installer run that uninstalled the old version, or None."""
     try:
         found = json.loads(procfs.read_text(os.path.join(state_dir, "installer.json")))
     except (IOError, OSError, ValueError):
@@ -104,10 +104,7 @@ def backups(folder):
 
 def unproved(folder):
     # type: (str) -> List[Dict[str, Any]]
-    """Return the changes after which the node was never found to hold what it held before, neither here nor back there, oldest first.
-
-    Each with its id, and since when that is so (seconds since 1970). Copies that a later attempt put aside (ID~RUN) are settled.
-    """
+    """Return id and time (epoch) of each change whose data was never verified, oldest first. Retired backups do not count."""
     begun = [name for name in backups(folder) if "~" not in name and os.path.exists(os.path.join(folder, name, "swap", "before.json"))]
     prints = [(name, os.path.join(folder, name, "fingerprint.json")) for name in begun]
     found = [{"id": name, "since": os.stat(path).st_mtime} for name, path in prints if os.path.exists(path) and not _is_settled(path)]
@@ -116,7 +113,7 @@ def unproved(folder):
 
 def _is_settled(fingerprint):
     # type: (str) -> bool
-    """Was the fingerprint met, or its loss accepted?"""
+    """Return whether the change was verified or its loss accepted."""
     return any(os.path.exists(os.path.join(os.path.dirname(fingerprint), name)) for name in ("proved.json", "accepted.json"))
 
 

@@ -47,7 +47,7 @@ PATIENCE, HELD = "dbfleet-start.conf", "dbfleet-held.conf"
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
 
 BLOCKING = ("forking", "notify", "notify-reload")
-"""Types of units whose start has not ended before the service says so."""
+"""Unit types whose start lasts until the service reports readiness."""
 
 PART = re.compile(r"([\d.]+)(ms|min|s|h|d)\b")
 SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
@@ -55,7 +55,7 @@ SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
 
 def failure(states):
     # type: (List[State]) -> str
-    """Why the states seen since the start mean that the service will not come up; "" as long as it may."""
+    """Return why these states mean that the start has failed, or ""."""
     last = states[-1]
     if last.failed:
         return "the service failed"
@@ -64,7 +64,7 @@ def failure(states):
     pids = [state.pid for state in states if state.pid]
     changes = sum(1 for before, after in zip(pids, pids[1:]) if before != after)
     if changes + sum(1 for state in states if state.restarting) >= 2:
-        return "the service crashes and is restarted again and again"
+        return "the service is in a crash loop"
     return ""
 
 
@@ -82,7 +82,7 @@ class Systemd(object):
 
     def files(self):
         # type: () -> List[str]
-        """The files that say how it is started: unit, drop-ins, environment files, and the script of which systemd made a unit."""
+        """Return the unit, its drop-ins and environment files, and the init script of a generated unit."""
         return service_info.service_files(service_info.service(self.name, "systemd", [], self._run))
 
     def state(self):
@@ -106,7 +106,7 @@ class Systemd(object):
 
     def enabled(self):
         # type: () -> Optional[bool]
-        """None for what is neither, such as a static unit."""
+        """Return whether the unit is enabled, or None for other states such as static."""
         return {"enabled": True, "disabled": False}.get(self._run(["systemctl", "is-enabled", self.name]).out.strip())
 
     def disable(self):
@@ -123,17 +123,12 @@ class Systemd(object):
 
     def be_patient(self, seconds):
         # type: (float) -> None
-        """Give the next starts so much time, from the next reload() on: systemd kills a unit of the type forking or notify that has not
-        said in time (90 s as a rule) that it is up, however well it works.
-        """
+        """Extend the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a slow start."""
         _write_drop_in(self._drop_ins, PATIENCE, START_LIMIT.format(seconds))
 
-    def end_patience(self, took):
+    def reset_start_timeout(self, took):
         # type: (float) -> str
-        """Take be_patient() back. took: seconds of the start; if that is near what the unit allows, the next one would be killed.
-
-        Then it is given more for good, by a drop-in whose path is returned.
-        """
+        """Undo be_patient(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
         self._take_out(PATIENCE)
         shown = self._run(["systemctl", "show", "-p", "Type", "-p", "TimeoutStartUSec", self.name]).out.splitlines()
         unit = dict(line.partition("=")[::2] for line in shown)
@@ -146,10 +141,9 @@ class Systemd(object):
 
     def hold(self):
         # type: () -> None
-        """Let nobody start it, such as the scripts of a package: release() ends that, or the next boot.
+        """Make every start a successful no-op until release() or a reboot.
 
-        Every start is skipped, and counts as done. With a mask it would fail, and the script with it; and an init script says of
-        a masked service that it runs (observed on Debian 12 with the packages of InfluxDB 0.7 and 0.8).
+        Masking would fail the package scripts, and init scripts report a masked service as running (InfluxDB 0.7 and 0.8 on Debian 12).
         """
         _write_drop_in(self._drop_ins, HELD, "[Unit]\nConditionPathExists=!/\n")
         self._run(["systemctl", "daemon-reload"])
@@ -167,12 +161,12 @@ class Systemd(object):
 
     def stop(self):
         # type: () -> None
-        """What systemd had to kill is "failed" until the next start, and each program more is downtime."""
+        """Stop the unit. A killed unit stays "failed" until the next start; resetting that would add downtime."""
         _stopped(self.name, self._finish(self._launch(["systemctl", "stop", self.name]), STOP_LIMIT))
 
     def stop_by_script(self):
         # type: () -> None
-        """What an init script started by itself, as a package's own scripts do, is unknown to the unit that systemd made of it."""
+        """Stop a daemon that the init script started outside systemd, as package scripts do."""
         shown = self._run(["systemctl", "show", "-p", "SourcePath", self.name]).out.strip()
         script = shown.partition("=")[2]
         if script.startswith("/etc/init.d/"):
@@ -184,7 +178,7 @@ class Systemd(object):
 
     def last_lines(self, since):
         # type: (float) -> List[str]
-        """What the service itself printed, without what systemd says about it."""
+        """Return the service's own log lines, without systemd's."""
         unit = self.name if "." in self.name else self.name + ".service"
         argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0}".format(int(since)), "_SYSTEMD_UNIT=" + unit]
         lines = [line for line in self._run(argv).out.splitlines() if line.strip() and not line.startswith("-- ")]
@@ -203,11 +197,11 @@ class Systemd(object):
         )
 
 
-def _write_drop_in(folder, name, text):
+def _write_drop_in(directory, name, text):
     # type: (str, str, str) -> str
-    if not os.path.isdir(folder):
-        os.makedirs(folder)
-    path = os.path.join(folder, name)
+    if not os.path.isdir(directory):
+        os.makedirs(directory)
+    path = os.path.join(directory, name)
     with open(path, "w") as drop_in:
         drop_in.write(text)
     return path
@@ -234,7 +228,7 @@ class Sysv(object):
 
     def files(self):
         # type: () -> List[str]
-        """The script or upstart job, and its environment files."""
+        """Return the script or upstart job, and its environment files."""
         return service_info.service_files(service_info.service(self.name, "sysv", [], self._run))
 
     def state(self):
@@ -243,7 +237,7 @@ class Sysv(object):
 
     def enabled(self):
         # type: () -> Optional[bool]
-        """Not asked: packages register their script again only where it is missing, so there is nothing to undo."""
+        """Not tracked: packages register a script only if it is missing, so there is nothing to undo."""
         return None  # noqa: RET501 (mypy wants the value)
 
     def disable(self):
@@ -252,20 +246,20 @@ class Sysv(object):
 
     def reload(self):
         # type: () -> None
-        """Scripts are read anew each time."""
+        """Scripts are read again each time."""
 
     def be_patient(self, seconds):
         # type: (float) -> None
-        """Nobody ends a script that takes its time."""
+        """Init scripts have no start timeout."""
 
-    def end_patience(self, took):
+    def reset_start_timeout(self, took):
         # type: (float) -> str
         """See be_patient."""
         return ""
 
     def hold(self):
         # type: () -> None
-        """Scripts cannot be kept from starting it; whoever asks has to look afterwards."""
+        """Starts cannot be blocked, so the caller must check afterwards."""
 
     def release(self):
         # type: () -> None
@@ -278,7 +272,7 @@ class Sysv(object):
 
     def stop_by_script(self):
         # type: () -> None
-        """That was the script already."""
+        """stop() already runs the script."""
 
     def start(self):
         # type: () -> Any
@@ -317,6 +311,6 @@ def _stopped(name, code):
 
 def manager(name, launch, finish, run=run_command, systemd="/run/systemd/system"):
     # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result], str) -> Any
-    """The service manager that runs this node."""
+    """Return the service manager that runs this node."""
     kind = Systemd if os.path.isdir(systemd) else Sysv
     return kind(name, launch, finish, run)

@@ -52,7 +52,7 @@ def init_system(run, root=""):
 
 def service(name, init, processes, run, root=""):
     # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return the service as the node's init system, or runit, knows it. User and group are None where nothing tells them."""
+    """Return the service as the node's init system, or runit, knows it. User and group are None if nothing reports them."""
     if os.path.isdir(root + RUNIT + name + "/supervise"):
         return runit_service(name, processes, run, root)
     by_script = script_service(name, processes, run, root)
@@ -116,7 +116,7 @@ def script_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return a service that an init script or an upstart job starts.
 
-    Not every script's status tells the truth (0.8's answers 0 for a stopped server): a process has to be there too.
+    Not every script's status reports the truth (0.8's answers 0 for a stopped server): a process has to be there too.
     """
     candidates = ["/etc/init.d/" + name, "/etc/init/" + name + ".conf"]
     scripts = [path for path in candidates if os.path.exists(root + path)]
@@ -147,8 +147,8 @@ def script_service(name, processes, run, root=""):
 def runit_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return a service that runit supervises, as Cloudant Local's. sv status: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."."""
-    folder = RUNIT + name
-    state = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", folder]).out)
+    directory = RUNIT + name
+    state = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", directory]).out)
     main = int(state.group(1)) if state else None
     user = _of(processes, main, "user")
     return dict(
@@ -158,11 +158,11 @@ def runit_service(name, processes, run, root=""):
         manager="runit",
         exists=True,
         active=bool(main),
-        enabled=not os.path.exists(root + folder + "/down"),
+        enabled=not os.path.exists(root + directory + "/down"),
         pid=main,
         user=user,
         group=_of(processes, main, "group") or primary_group(user),
-        scripts=[folder + "/run"],
+        scripts=[directory + "/run"],
     )
 
 
@@ -233,7 +233,7 @@ def _pid(path):
 
 def _enabled_script(name, root):
     # type: (str, str) -> bool
-    """Return whether a script starts at boot: Debian's and Red Hat's folders of links, or an upstart job."""
+    """Return whether a script starts at boot: Debian's and Red Hat's directories of links, or an upstart job."""
     patterns = ["/etc/rc[2-5].d/S[0-9][0-9]", "/etc/rc.d/rc[2-5].d/S[0-9][0-9]"]
     links = [path for pattern in patterns for path in glob.glob(root + pattern + name)]
     return bool(links) or os.path.exists("{0}/etc/init/{1}.conf".format(root, name))

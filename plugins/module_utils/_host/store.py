@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where a swap writes how far it is (for people and for the next call, never as proof) and the lock that makes it the only one."""
+"""A swap's progress record, log and lock, and helpers for JSON state files."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -32,7 +32,7 @@ def make_folder(path):
 
 def native(value):
     # type: (Any) -> Any
-    """Text as this Python's own str, in lists and dictionaries too: Python 2.7 cannot put other text beyond ASCII into a message."""
+    """Convert text to the native str, recursively. Python 2.7 cannot format non-ASCII unicode into a message."""
     if isinstance(value, dict):
         return {native(key): native(entry) for key, entry in value.items()}
     if isinstance(value, list):
@@ -42,7 +42,7 @@ def native(value):
 
 def read_json(path):
     # type: (str) -> Dict[str, Any]
-    """What the file holds; {} where there is none, or none that can be read (a power cut may leave it empty)."""
+    """Return a file's JSON object, or {} if it is missing or unreadable, as after a power failure."""
     try:
         with io.open(path, encoding="utf-8") as source:
             found = native(json.load(source))
@@ -58,7 +58,7 @@ def write_json(path, value, durable=False):
 
 def replace(path, content, durable=False):
     # type: (str, bytes, bool) -> None
-    """Write a file that only its owner can read, in one step; durable waits until it is on disk."""
+    """Write a file that only its owner can read, atomically; durable waits until it is on disk."""
     with open(path + ".new", "wb") as target:
         close_on_exec(target.fileno())
         os.fchmod(target.fileno(), 0o600)
@@ -79,7 +79,7 @@ class Lock(object):
 
     def take(self, holder):
         # type: (Dict[str, Any]) -> bool
-        """Become the only one and say who: holder can be read by those who come too late."""
+        """Try to take the lock, and record its holder."""
         descriptor = os.open(self.path, os.O_RDWR | os.O_CREAT, 0o600)
         close_on_exec(descriptor)
         if not _locked(descriptor):
@@ -96,13 +96,13 @@ class Lock(object):
 
     def is_free(self):
         # type: () -> bool
-        """Has the swap ended? A look that is over at once."""
+        """Return whether the lock is free, without waiting."""
         with open(self.path, "rb") as source:
             return _locked(source.fileno())
 
     def release(self):
         # type: () -> None
-        """Let go of it here; a child process that inherited it still holds it."""
+        """Close this descriptor; a child process that inherited the lock still holds it."""
         if self._descriptor is not None:
             os.close(self._descriptor)
             self._descriptor = None
@@ -145,19 +145,19 @@ class Log(object):
 
 
 class Store(object):
-    """The files of the state folder that belong to swaps."""
+    """The files of the state directory that belong to swaps."""
 
-    def __init__(self, folder, swap_id):
+    def __init__(self, directory, swap_id):
         # type: (str, str) -> None
-        self.folder = folder
-        self.kept = os.path.join(folder, "backup", swap_id, "swap")
-        self.log = Log(os.path.join(folder, "swap.log"))
-        self.lock = Lock(os.path.join(folder, "swap.lock"))
-        self._record = os.path.join(folder, "swap.json")
+        self.folder = directory
+        self.kept = os.path.join(directory, "backup", swap_id, "swap")
+        self.log = Log(os.path.join(directory, "swap.log"))
+        self.lock = Lock(os.path.join(directory, "swap.lock"))
+        self._record = os.path.join(directory, "swap.json")
 
     def read(self):
         # type: () -> Dict[str, Any]
-        """How far the latest swap is, {} where there was none."""
+        """Return the record of the latest swap, or {}."""
         return read_json(self._record)
 
     def write(self, record):

@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
 
 try:
@@ -59,7 +59,7 @@ class StorageHooks(Hooks):
     def _was_guarded(self):
         # type: () -> bool
         """Return whether the guard predates this swap. A swap that has saved no copies has not changed anything yet."""
-        copies = Copies(self.copies_dir)
+        copies = Backup(self.copies_dir)
         if not copies.before():
             return self.guard.is_loaded_by(self.guard.loader)
         former = copies.former(self.guard.loader)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes a full backup of a cluster with influxd-ctl, and proves that it can be read and has the points of every shard.
+"""Makes a full backup of a cluster with influxd-ctl, and verifies that it can be read and has the points of every shard.
 
 The manual of InfluxDB Enterprise describes the files, and InfluxDB 1.5 and later reads and writes the same (cmd/influxd/backup_util).
 """
@@ -38,7 +38,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KIND = "cluster"
-"""As the marker of a proved backup has it."""
+"""The kind recorded in a verified backup's marker."""
 
 SPARE = 64 << 20
 """Bytes that have to stay free."""
@@ -46,7 +46,7 @@ SPARE = 64 << 20
 
 def backup(params, meta, run_command, clock, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Found
-    """What influxdb_cluster_backup returns. meta: the MetaNode to ask; clock: seconds since 1970."""
+    """Return the result of influxdb_cluster_backup. meta: the MetaNode to ask; clock: seconds since 1970."""
     dest = local(params["dest"])
     kept = prove(dest) if params["verify_only"] else read_marker(dest, KIND)
     if kept:
@@ -65,7 +65,7 @@ def backup(params, meta, run_command, clock, check_mode):
 
 def _result(changed, dest, kept):
     # type: (bool, str, Optional[Found]) -> Found
-    """kept: what the marker holds, None where a backup is predicted."""
+    """kept: what the marker holds, None if a backup is predicted."""
     found = kept or {"files": {}}
     return {
         "changed": changed,
@@ -81,23 +81,23 @@ def _result(changed, dest, kept):
 
 def _refuse_full_disk(dest, written):
     # type: (str, List[Found]) -> None
-    """Meta nodes have small disks, and one whose disk is full serves no more. Of each shard, one copy is in the backup."""
+    """Require space for one replica of each shard. A meta node with a full disk stops serving."""
     needed = sum(max(owner["size"] or 0 for owner in shard["owners"]) for shard in written)
     free = free_space(dest)["free"]
     if free < needed + SPARE:
         raise FleetError(
             "{0} has {1} MiB free".format(plain(dest), free >> 20),
             "{0} MiB for the data of the cluster".format((needed + SPARE) >> 20),
-            "choose a folder with more room, on another disk or another meta node",
+            "choose a directory with more disk space, on another disk or another meta node",
             reason="disk",
         )
 
 
 def _taken(dest, program, meta, written, now):
     # type: (str, InfluxdCtl, Any, List[Found], int) -> Found
-    """What the marker is to hold."""
+    """Take the backup and return the marker's content."""
     make_empty(dest)
-    result = program.run(dest, "a backup of the whole cluster", "see that every data node is up and the disk has room, and run again")
+    result = program.run(dest, "a backup of the whole cluster", "check that every data node is up and the disk is not full, and run again")
     if not any(name.endswith(".manifest") for name in listed(dest)):
         raise FleetError(
             "influxd-ctl ended without an error and left no backup: {0}".format(said(result)), "a manifest", "see the log of the meta node"
@@ -114,14 +114,14 @@ def _taken(dest, program, meta, written, now):
 
 def written_shards(meta):
     # type: (Any) -> List[Found]
-    """The shards that have points. One that was made ahead of time has no size on any data node."""
+    """Return the shards that have points. One that was made ahead of time has no size on any data node."""
     silent = {member["address"] for member in meta.members() if member["version"] is None}
     return [shard for shard in meta.shards() if shard["database"] != INTERNAL and _is_written(shard["owners"], silent)]
 
 
 def _is_written(owners, silent):
     # type: (List[Found], Set[str]) -> bool
-    """In doubt it is: a data node that is down tells no size."""
+    """Return whether a shard may have points. A data node that is down reports no size."""
     return any(owner["size"] for owner in owners) or (bool(owners) and all(owner["address"] in silent for owner in owners))
 
 
@@ -142,9 +142,9 @@ def prove(dest):
 
 def _opened(dest, manifest):
     # type: (str, Found) -> Tuple[List[str], Dict[int, str]]
-    """The names of the files, and the database of each shard with points."""
+    """Return the names of the files, and the database of each shard with points."""
     if manifest["limited"]:
-        raise broken(dest, "it is one of a part of the cluster")
+        raise broken(dest, "it covers only part of the cluster")
     meta = os.path.join(dest, local(manifest["meta"]["fileName"]))
     if not os.path.isfile(meta) or os.path.getsize(meta) < max(manifest["meta"]["size"], 1):
         raise broken(meta, "it is missing or cut off")
@@ -155,7 +155,10 @@ def _opened(dest, manifest):
 
 def _members(dest, entry):
     # type: (str, Found) -> List[str]
-    """The files in the archive of a shard. One that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual)."""
+    """Return the files in the archive of a shard.
+
+    One that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual).
+    """
     path = os.path.join(dest, local(entry["fileName"]))
     if not os.path.isfile(path):
         raise broken(path, "it is missing")

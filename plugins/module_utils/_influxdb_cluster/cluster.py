@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A cluster of InfluxDB as the leader of its meta nodes sees it, and what is wrong with it."""
+"""Reads a cluster's members, shards and problems from its meta leader."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -80,7 +80,7 @@ def _confirm_versions(members, meta_nodes, data_nodes, endpoints):
 
 def find_leader(params, connect):
     # type: (Found, Callable[[Found], Any]) -> Tuple[Any, Found, List[Found]]
-    """The leader of the meta nodes, what it says of itself, and what each of them says."""
+    """Return the leader's client, its status, and the status of every meta node."""
     targets = connection.targets(params, "meta_nodes")
     clients = [connect(target) for target in targets]
     nodes = [connection.asked(target, client.status) for client, target in zip(clients, targets)]
@@ -90,11 +90,11 @@ def find_leader(params, connect):
 
 def _leading(nodes):
     # type: (List[Found]) -> Found
-    """The meta node that calls itself the leader. Others may be behind, and without a quorum each shows an empty cluster."""
+    """Return the meta node that calls itself the leader. Others may be behind, and without a quorum each shows an empty cluster."""
     reached = [node for node in nodes if node["reached"]]
     if not reached:
         raise FleetError(
-            "No meta node can be asked. {0}".format(nodes[0]["error"]), reason=nodes[0]["reason"], meta_nodes=nodes
+            "No meta node can be queried. {0}".format(nodes[0]["error"]), reason=nodes[0]["reason"], meta_nodes=nodes
         )
     for node in reached:
         if node["leader"] == node["raft_address"]:
@@ -102,12 +102,12 @@ def _leading(nodes):
     asked = ", ".join("{0}:{1}".format(node["host"], node["port"]) for node in nodes)
     known = sorted({node["leader"] for node in reached if node["leader"]})
     if known:
-        found = "The leader of the meta nodes, {0}, is not among those that answer ({1})".format(" or ".join(known), asked)
+        found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(" or ".join(known), asked)
         remedy = "name every meta node in meta_nodes; where it is named, start it, or wait until another one leads"
     else:
         found = "The meta nodes have no leader ({0} asked)".format(asked)
         remedy = "start the other meta nodes: more than half of them are needed; one that never joined a cluster has none either"
-    raise FleetError(found, "a leader, for only it knows the cluster as it is", remedy, reason="no-leader", meta_nodes=nodes)
+    raise FleetError(found, "a meta leader", remedy, reason="no-leader", meta_nodes=nodes)
 
 
 def _versions(members):
@@ -149,13 +149,13 @@ def _member_problems(nodes, leader, members):
     if differing:
         message = (
             "Raft and the metadata do not have the same meta nodes: {0} only in one of them. "
-            "What to do: remove a meta node that is gone for good (influxd-ctl remove-meta -force), or add it again"
+            "What to do: remove a meta node that is gone permanently (influxd-ctl remove-meta -force), or add it again"
         )
         problems.append(_problem("peers-differ", message.format(some(sorted(differing))), differing))
     silent = [member["address"] for member in members if not member["version"]]
     if silent:
         message = (
-            "Members that do not tell their release: {0}. They are down, or have been up for less than a minute. "
+            "Members that report no version: {0}. They are down, or have been up for less than a minute. "
             "What to do: start them, or wait"
         )
         problems.append(_problem("member-silent", message.format(some(sorted(silent))), silent))
@@ -164,18 +164,18 @@ def _member_problems(nodes, leader, members):
 
 def _shard_problems(shards):
     # type: (List[Found]) -> List[Found]
-    """By the metadata: what has fewer copies than its retention policy wants, or is away while one data node is."""
+    """Return the problems of under-replicated, unreplicated and unowned shards."""
     problems = []
     for name, chosen, words in (
         (
             "shard-copies-missing",
             [shard for shard in shards if len(shard["owners"]) < shard["replicas"]],
-            "have fewer copies than their retention policy wants. What to do: run the playbook dbfleet.upgrade.influxdb_rebalance",
+            "are under-replicated. What to do: run the playbook dbfleet.upgrade.influxdb_rebalance",
         ),
         (
             "shard-copy-single",
             [shard for shard in shards if len(shard["owners"]) == 1 and shard["database"] != INTERNAL],
-            "have one copy, and are not there while its data node is down. What to do: accept that, or copy them first",
+            "have one replica and are unavailable while its data node is down. What to do: accept that, or copy them first",
         ),
         (
             "shard-unowned",

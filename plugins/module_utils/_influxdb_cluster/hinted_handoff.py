@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the data nodes of a cluster of InfluxDB keep for others that were away."""
+"""Reads the hinted handoff queues of the data nodes."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,7 +23,7 @@ QUESTION = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'"
 
 def read_hinted_handoff(params, connect, sleep):
     # type: (Found, Callable[[Found], Any], Callable[[float], Any]) -> Found
-    """What influxdb_hinted_handoff_info returns. connect makes a client out of the module's parameters for one data node."""
+    """Return the result of influxdb_hinted_handoff_info. connect makes a client out of the module's parameters for one data node."""
     targets = connection.targets(params, "data_nodes")
     clients = [connect(target) for target in targets]
     earlier = []  # type: List[int]
@@ -43,7 +43,7 @@ def read_hinted_handoff(params, connect, sleep):
 
 def read_queues(client, node_id=None):
     # type: (Any, Optional[int]) -> Found
-    """The bytes that a data node keeps, by the number of the node that they are for, and how many points it ever put aside."""
+    """Return a data node's queued bytes by destination id, and its counter of queued points."""
     queues = {}  # type: Dict[str, int]
     points = None
     for row in client.query(QUESTION):
@@ -56,7 +56,7 @@ def read_queues(client, node_id=None):
             queues[name] = queues.get(name, 0) + row["queueBytes" if "queueBytes" in row else "queueDepth"]
     if points is None:
         raise FleetError(
-            "{0} keeps nothing for other nodes, whatever happens to them".format(client.url),
+            "{0} has no hinted handoff statistics".format(client.url),
             "a data node of InfluxDB Enterprise or InfluxDB Cluster",
             "name the data nodes of the cluster in data_nodes",
             reason="server",

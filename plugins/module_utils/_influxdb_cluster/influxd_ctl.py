@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The program influxd-ctl, for what the meta nodes do not do over HTTP.
+"""Runs influxd-ctl.
 
-It takes user, password and secret on its command line only, where every user of the host can read them. So it gets none, and what it would
-need them for is refused.
+It accepts credentials only on its command line, where every local user can read them, so operations that need them are refused.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,12 +26,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
 OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
-"""As a program made with Go lists them in its help."""
+"""Matches an option in the help of a Go program."""
 
 
 def arguments(**options):
     # type: (**Any) -> Dict[str, Dict[str, Any]]
-    """The arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
+    """Return the arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
     common = connection.arguments(8091)
     shared = {name: common[name] for name in ("host", "port", "ssl", "validate_certs")}
     shared.update(program=PROGRAM, timeout={"type": "int", "default": 86400})
@@ -48,7 +47,7 @@ def command_line(params):
 
 
 class InfluxdCtl(object):
-    """One of its commands, for full backups. The options for that differ by release, so the program is asked for them."""
+    """A backup or restore command. Its options differ by version and are read from its help."""
 
     def __init__(self, params, run_command, command):
         # type: (Dict[str, Any], Callable[[List[str]], Any], str) -> None
@@ -70,7 +69,7 @@ class InfluxdCtl(object):
 
     def refuse_unfit(self, meta, path):
         # type: (Any, str) -> None
-        """Meta nodes that want a password, or without a leader. path: what run would be given."""
+        """Refuse meta nodes that require authentication or have no leader. path is the argument of run()."""
         try:
             status = meta.status()
         except FleetError as error:
@@ -80,18 +79,18 @@ class InfluxdCtl(object):
             raise FleetError(
                 "The meta nodes ask for a password, and influxd-ctl takes it on its command line only, where all users of this host see it",
                 "meta nodes with auth-enabled = false in [meta]",
-                "where you accept that, run it by hand; the folder of a backup has to exist: {0}".format(plain(" ".join(by_hand))),
+                "where you accept that, run it manually; the directory of a backup has to exist: {0}".format(plain(" ".join(by_hand))),
                 reason="credentials",
             )
         if not status["leader"]:
             raise FleetError(
                 "{0} knows no leader of the meta nodes".format(meta.url),
-                "one, for without it the cluster looks empty",
+                "a leader",
                 "start the other meta nodes: more than half of them are needed",
                 reason="no-leader",
             )
 
     def run(self, path, expected, remedy):
         # type: (str, str, str) -> Any
-        """Run it to its end. That it ended well proves nothing."""
+        """Run the command. The caller must verify its effect."""
         return execute(self._program + self._command + [path], self._timeout, self._run_command, expected, remedy)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Members of a cluster of InfluxDB are added and removed. What the cluster says afterwards counts, not the answer to the request."""
+"""Adds and removes cluster members, and confirms each change in the metadata."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,12 +24,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LOOKS = 20
 PAUSE = 0.5
-"""Seconds between two looks at the cluster: a change is there at once, unless another meta node comes to lead them just then."""
+"""Seconds between polls. A change shows at once, except during a leader election."""
 
 
 def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     # type: (Found, Callable[[Found], Any], bool, Callable[[float], Any], Any) -> Found
-    """What influxdb_cluster_member returns. connect makes a MetaNode out of the module's parameters and one address."""
+    """Return the result of influxdb_cluster_member. connect makes a MetaNode out of the module's parameters and one address."""
     leader, _said, nodes = find_leader(params, connect)
     member = _find(leader, params)
     wanted = params["state"] == "present"
@@ -66,7 +66,7 @@ def _confirm(params, connect, member, failure, sleep):
             raise failure
         sleep(PAUSE)
     raise FleetError(
-        "The meta nodes answered that it was done, and the cluster does not show it",
+        "The meta nodes accepted the change, but the metadata does not show it",
         "{0} to be {1}".format(params["address"], params["state"]),
         "see the logs of the meta nodes",
         reason="server",
@@ -84,7 +84,7 @@ def _find(leader, params):
 
 def _change(leader, member, params, nodes, connect):
     # type: (Any, Optional[Found], Found, List[Found], Callable[[Found], Any]) -> Callable[[], None]
-    """What brings the member in, or out. A meta node that is up has to leave by itself, where it answers for whoever asks."""
+    """Select the request that adds or removes the member. A running meta node must be told to leave itself."""
     if member is None:
         return lambda: leader.add(params["kind"], params["address"])
     if member["kind"] == "data" or params["force"]:
@@ -92,9 +92,9 @@ def _change(leader, member, params, nodes, connect):
     own = _endpoints(member, nodes)
     if not own:
         raise FleetError(
-            "{0} is none of the meta nodes that answer".format(member["address"]),
+            "{0} is none of the meta nodes that respond".format(member["address"]),
             "the meta node itself among meta_nodes, for it has to leave by itself",
-            "name all of them; set force where it is gone for good",
+            "name all of them; set force where it is gone permanently",
             reason="unreachable",
         )
     return lambda: connect(dict(params, host=own[0]["host"], port=own[0]["port"])).remove(member, False)
@@ -107,7 +107,7 @@ def _endpoints(member, meta_nodes):
 
 def _attempted(change):
     # type: (Callable[[], None]) -> Optional[FleetError]
-    """Why it failed, None where it did not. What failed may have been done: the removal of a data node that was down is."""
+    """Return the request's error, or None. A failed request may still take effect, as when a stopped data node is removed."""
     try:
         change()
     except FleetError as error:
@@ -145,7 +145,7 @@ def _require_running(member, meta_nodes, nodes):
         return
     raise FleetError(
         "{0} reports no version and does not respond".format(member["address"]),
-        remedy="start it, or set force if it is gone for good",
+        remedy="start it, or set force if it is gone permanently",
         reason="member-silent",
     )
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks a meta node of InfluxDB Enterprise, or of the open InfluxDB Cluster, over its HTTP API."""
+"""HTTP client for a meta node of InfluxDB Enterprise or InfluxDB Cluster."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -40,7 +40,7 @@ NO_TIME = "0001-01-01T00:00:00Z"
 
 def spec(**options):
     # type: (Any) -> Found
-    """The arguments of AnsibleModule for a module that asks the meta nodes; options are its own."""
+    """Return the arguments of AnsibleModule for a module that queries the meta nodes; options are its own."""
     common = dict(connection.arguments(8091), shared_secret={"type": "str", "no_log": True})
     # It is given the addresses of all of them.
     del common["host"]
@@ -53,7 +53,7 @@ def spec(**options):
 
 
 class MetaNode(object):
-    """One meta node. session is what requests calls so; clock is time.time or what a test puts in its place."""
+    """A client of one meta node. session is a requests session."""
 
     _version = None  # type: Optional[str]
 
@@ -70,7 +70,7 @@ class MetaNode(object):
 
     def status(self):
         # type: () -> Found
-        """The Raft address of the node itself, of the leader that it knows (None without one), and of all that take part."""
+        """Return the Raft address of the node itself, of the leader that it knows (None without one), and of all that take part."""
         with self._understood("/status"):
             found = self._get("/status")
             return {
@@ -82,7 +82,7 @@ class MetaNode(object):
 
     def members(self):
         # type: () -> List[Found]
-        """Meta and data nodes, sorted by id. A node without a quorum answers as one without members does: ask the leader."""
+        """Return meta and data nodes by id. Without a quorum the list is empty, so query the leader."""
         with self._understood("/show-cluster"):
             found = self._get("/show-cluster")
             members = [_member("meta", row, row["addr"], row["addr"]) for row in found["meta"] or []]
@@ -101,7 +101,7 @@ class MetaNode(object):
 
     def _send(self, method, path, form):
         # type: (str, str, Optional[Dict[str, str]]) -> str
-        """The body of an answer of success."""
+        """Return the body of a successful response."""
         code, text = self._exchange(method, path, form)
         if code not in (200, 204):
             raise self._refusal(method + " " + path, code, text)
@@ -119,7 +119,7 @@ class MetaNode(object):
 
     def _token(self):
         # type: () -> Dict[str, str]
-        """The header with a token, where there is a shared secret to sign it with."""
+        """Return the header with a token, where there is a shared secret to sign it with."""
         if not self._params["shared_secret"]:
             return {}
         expires = self._clock() + TOKEN_LIFE
@@ -130,7 +130,7 @@ class MetaNode(object):
         found = "{0} answers {1} to {2}: {3}".format(self.url, code, question, connection.error_text(text))
         if code in (401, 403):
             remedy = "set username, and password or shared_secret, as [meta] of influxdb-meta.conf wants them"
-            return FleetError(found, "a user whom the meta nodes know", remedy, reason="credentials")
+            return FleetError(found, "valid credentials", remedy, reason="credentials")
         return FleetError(found, "an answer", "see the log of the meta node", reason="server")
 
     def _understood(self, path):

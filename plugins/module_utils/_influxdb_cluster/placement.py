@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which data node of a cluster gets a copy of which shard, and which one gives a copy away."""
+"""Plans which data nodes gain and lose replicas."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,25 +16,25 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SLACK = 0.1
-"""Data nodes may differ by this part of what they hold on average: to move more would cost more than it brings."""
+"""The tolerated imbalance, as a fraction of the average node size."""
 COPY, MOVE, REMOVE = "copy", "move", "remove"
 
 
 def readable(shard):
     # type: (Found) -> List[Found]
-    """The copies of a shard that their owners have, the largest first. A shard that nobody wrote to yet has none."""
+    """Return the readable replicas, largest first. A shard that was never written has none."""
     return sorted((owner for owner in shard["owners"] if not owner["error"]), key=lambda owner: -owner["size"])
 
 
 def is_closed(shard, now):
     # type: (Found, str) -> bool
-    """Say whether new points go to later shards. now: the time as the meta nodes write it."""
+    """Return whether new points go to later shards. now: the time as the meta nodes write it."""
     return bool(min(shard["end"], shard["truncated"] or shard["end"]) <= now)
 
 
 def is_cold(shard, now):
     # type: (Found, str) -> bool
-    """Say whether a shard can be copied: it is closed, and its copies are whole files without deletions, as far as is known."""
+    """Return whether a shard can be copied: it is closed, and its copies are whole files without deletions, as far as is known."""
     return is_closed(shard, now) and all(copy["state"] in ("cold", None) for copy in readable(shard))
 
 
@@ -42,7 +42,7 @@ class Placement(object):
     """Plans step by step, and knows what each data node will hold then.
 
     shards are those that can be read, as influxdb_cluster_info returns them. data_nodes are the addresses of all data nodes. room has the
-    bytes that may still be filled on each of them, and is empty where nobody knows.
+    bytes that may still be filled on each of them, and is empty if nobody knows.
     """
 
     def __init__(self, shards, data_nodes, room, now):
@@ -62,7 +62,7 @@ class Placement(object):
 
     def complete(self):
         # type: () -> None
-        """Plan the copies that retention policies want and shards lack."""
+        """Plan the missing replicas."""
         for shard in self._shards:
             missing = min(shard["replicas"], len(self.held)) - len(self._owners[shard["id"]])
             for _copy in range(missing):
@@ -74,18 +74,18 @@ class Placement(object):
 
     def even_out(self):
         # type: () -> None
-        """Plan the removal of copies that no policy wants, and moves from the fullest data node until all hold about as much."""
+        """Plan the removal of surplus replicas, then moves from the fullest node until sizes are even."""
         cold = [shard for shard in self._shards if is_cold(shard, self._now)]
         for shard in cold:
             self._reduce(shard)
-        # What is to be changed already is looked at again when that is done.
+        # What is to be changed already is inspected again when that is done.
         planned = {step["shard"]["id"] for step in self.steps}
         while self._move([shard for shard in cold if shard["id"] not in planned]):
             planned.add(self.steps[-1]["shard"]["id"])
 
     def _reduce(self, shard):
         # type: (Found) -> None
-        """A copy goes only where another one is as large: of two that differ, nobody knows which has more points."""
+        """Plan a removal only if another replica has the same size: otherwise either may have more points."""
         copies = readable(shard)
         while len(self._owners[shard["id"]]) > shard["replicas"]:
             left = [copy for copy in copies if copy["address"] in self._owners[shard["id"]]]
@@ -97,7 +97,7 @@ class Placement(object):
 
     def _move(self, shards):
         # type: (List[Found]) -> bool
-        """Plan the move of the shard that brings the fullest data node and another one closest together; say whether there was one."""
+        """Plan the move of the shard that brings the fullest data node and another one closest together; return whether there was one."""
         full = max(self.held, key=lambda address: self.held[address])
         for node in sorted(self.held, key=lambda address: self.held[address]):
             gap = self.held[full] - self.held[node]
@@ -119,7 +119,7 @@ class Placement(object):
 
     def _takes(self, node, shard):
         # type: (str, Found) -> bool
-        """Say whether a data node lacks a shard, and has room for it."""
+        """Return whether a data node lacks a shard, and has room for it."""
         size = readable(shard)[0]["size"]
         return node not in self._owners[shard["id"]] and size <= self._room.get(node, size)
 

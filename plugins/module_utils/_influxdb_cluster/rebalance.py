@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Brings every shard of a cluster to the copies that its retention policy wants, and lets the data nodes hold about as much.
+"""Brings every shard to its replication factor and evens out the data nodes.
 
-Nothing is noted anywhere: each round looks at the cluster, plans what is missing, and does a part of it. So does the next run after an
-interruption.
+No state is stored. Each round inspects the cluster, plans, and runs part of the plan, so a rerun resumes.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -49,17 +48,17 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ROUND = 30
-"""Seconds in which copies are begun before the cluster is looked at again, so that a wrong one does not serve for long."""
+"""Seconds of copying between inspections, so that a bad replica does not serve for long."""
 PAUSE = 10
-"""Seconds between two looks while nothing can be copied."""
+"""Seconds between polls while nothing can be copied."""
 SILENCE = 60
-"""Seconds in which a member has to tell its release again. While copies are made, that takes longer."""
+"""Seconds to wait for a member's version. Gossip is slower during copies."""
 TOLD = 1
-"""Seconds between two reports of how far it is."""
+"""Seconds between progress reports."""
 SLOWEST = 1000000
 """Bytes in a second. A copy that takes longer counts as stuck."""
 ATTEMPTS = 2
-"""A first copy may meet what an interrupted one left on the data node, which goes away with it."""
+"""The first attempt may hit the remains of an interrupted copy, and removes them."""
 REPAIR = (
     "wait until the hinted handoff queues are empty; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, "
     "state absent) and run again, which copies the shard"
@@ -87,7 +86,7 @@ class Rebalance(object):
 
     def run(self, check_mode):
         # type: (bool) -> Found
-        """What influxdb_cluster_rebalance returns."""
+        """Return the result of influxdb_cluster_rebalance."""
         cluster = self._look()
         truncated = self._truncate(cluster, check_mode)
         placement = self._place(cluster)
@@ -119,18 +118,18 @@ class Rebalance(object):
 
     def _now(self):
         # type: () -> str
-        """The time as the meta nodes write it."""
+        """Return the time as the meta nodes write it."""
         return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self._clock()))
 
     def _look(self):
         # type: () -> Found
-        """The cluster, if all of it is there. During an upgrade it is not, and the next restart would cut a copy off."""
+        """Return the cluster if it is healthy and on one version. A restart during an upgrade would interrupt a copy."""
         params = dict(self._params, shards=True, patience=SILENCE)
         end = self._clock() + PAUSE
         while True:
             cluster = read_cluster(params, self._connect, self._clock, self._sleep, self._data_nodes)
             self._data_nodes(params, cluster["members"]).with_sizes(cluster["shards"])
-            why = _not_whole(cluster)
+            why = _health_problem(cluster)
             if not why:
                 return cluster
             if self._clock() >= end:
@@ -158,7 +157,7 @@ class Rebalance(object):
         data_nodes = _data_nodes(cluster)
         unknown = [node for node in data_nodes if self._room and node not in self._room]
         if unknown:
-            raise FleetError("room lacks {0}".format(some(unknown)), "all data nodes, or none", "add them", reason="room")
+            raise FleetError("The option room lacks {0}".format(some(unknown)), "all data nodes, or none", "add them", reason="room")
         placement = Placement([shard for shard in _own(cluster) if readable(shard)], data_nodes, self._room, self._now())
         placement.complete()
         if self._params["remove"]:
@@ -169,12 +168,12 @@ class Rebalance(object):
 
     def _ready(self, placement):
         # type: (Placement) -> List[Found]
-        """The steps that can be done now."""
+        """Return the steps that can be done now."""
         return [step for step in placement.steps if is_cold(step["shard"], self._now())]
 
     def _do(self, steps):
         # type: (List[Found]) -> None
-        """Copy for a while, look at what became of it, and only then remove what is no longer wanted."""
+        """Copy for one round, check the new replicas, and only then remove surplus ones."""
         copied, errors = self._copy([step for step in steps if step["destination"]])
         leader = find_leader(self._params, self._connect)[0]
         nodes = self._data_nodes(self._params, leader.members())
@@ -267,18 +266,18 @@ def _data_nodes(cluster):
 
 def _own(cluster):
     # type: (Found) -> List[Found]
-    """The shards of people's databases."""
+    """Return the shards of user databases."""
     return [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
 
 
-def _not_whole(cluster):
+def _health_problem(cluster):
     # type: (Found) -> Optional[FleetError]
-    """Why nothing can be copied in a cluster, None where all is well."""
+    """Return why the cluster cannot be rebalanced, or None."""
     wrong = [problem["message"] for problem in cluster["problems"] if not problem["id"].startswith("shard-")]
     if wrong:
         return FleetError(wrong[0], reason="cluster")
     if len(cluster["versions"]) > 1:
-        told = "The members of the cluster have several releases: {0}".format(some(sorted(cluster["versions"])))
+        told = "The members of the cluster have several versions: {0}".format(some(sorted(cluster["versions"])))
         return FleetError(told, "one", "finish the upgrade of the cluster first", reason="cluster")
     lost = ["{0} of {1}".format(shard["id"], owner["address"]) for shard in cluster["shards"] for owner in _lost(shard)]
     if lost:
@@ -293,13 +292,13 @@ def _not_whole(cluster):
 
 def _lost(shard):
     # type: (Found) -> List[Found]
-    """The owners that cannot be read, while others can."""
+    """Return the owners that cannot be read, while others can."""
     return [owner for owner in shard["owners"] if owner["error"]] if readable(shard) else []
 
 
 def _unread(shards):
     # type: (List[Found]) -> List[int]
-    """The shards whose data nodes show nothing at all. Of others that cannot be read, nobody wrote a point."""
+    """Return the shards whose owners report no shard at all. Other unreadable shards were never written."""
     awake = {owner["address"] for shard in shards for owner in readable(shard)}
     return [shard["id"] for shard in shards if shard["owners"] and not awake.intersection(owner["address"] for owner in shard["owners"])]
 

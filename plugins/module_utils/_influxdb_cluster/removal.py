@@ -27,7 +27,7 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
     # type: (Any, Any, str, List[int], Sequence[str], bool) -> None
     """Fail unless a node's replicas of the shards with these ids can be removed without loss.
 
-    gone: the user says that the node is down for good. If the meta nodes cannot read it either, only the other replicas are read.
+    gone: the user says that the node is down permanently. If the meta nodes cannot read it either, only the other replicas are read.
     """
     shards, wanted = nodes.with_sizes(leader.shards()), set(numbers)
     leaving = [shard for shard in shards if shard["id"] in wanted]
@@ -58,7 +58,7 @@ def _present(shard):
 
 def _others(shard, address):
     # type: (Found, str) -> List[str]
-    """Return the nodes to compare with. If no owner reports the shard, only reading them tells an unwritten shard from a lost one."""
+    """Return the nodes to compare with. If no owner reports the shard, only reading them reports an unwritten shard from a lost one."""
     return [other for other in _present(shard) or [owner["address"] for owner in shard["owners"]] if other != address]
 
 

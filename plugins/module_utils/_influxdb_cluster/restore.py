@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores a proved backup into an empty cluster with influxd-ctl, and asks the meta nodes whether all of it is there."""
+"""Restores a verified backup into an empty cluster with influxd-ctl, and checks that every shard is present."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -34,7 +34,7 @@ NOTE = "restored.json"
 
 def restore(params, meta, run_command, clock, sleep, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool) -> Found
-    """What influxdb_cluster_restore returns. meta: the MetaNode to ask; clock: seconds since 1970."""
+    """Return the result of influxdb_cluster_restore. meta: the MetaNode to ask; clock: seconds since 1970."""
     folder = local(params["backup"])
     kept = _proved(folder)
     manifest = os.path.join(folder, local(kept["manifest"]))
@@ -52,7 +52,7 @@ def restore(params, meta, run_command, clock, sleep, check_mode):
     _refuse_silent(meta.members())
     if check_mode:
         return dict(result, changed=True, restored_at=None)
-    program.run(manifest, "a restored cluster", "see that every data node is up. Drop the databases that it made, and run again")
+    program.run(manifest, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again")
     _wait(wanted, meta, sleep)
     note = {"meta_nodes": peers, "restored_at": int(clock())}
     write_json(os.path.join(folder, NOTE), note, durable=True)
@@ -64,7 +64,7 @@ def _proved(folder):
     kept = read_marker(folder, KIND)
     if kept is None:
         raise FleetError(
-            "{0} holds no backup that was proved".format(plain(folder)),
+            "{0} holds no backup that was verified".format(plain(folder)),
             "the dest of influxdb_cluster_backup",
             "correct backup, or make one with that module",
             reason="no-backup",
@@ -90,7 +90,7 @@ def _refuse_filled(shards):
         raise FleetError(
             "The cluster has databases: {0}".format(some(sorted(databases))),
             "an empty cluster, or the one into which just this backup was restored",
-            "name another cluster. Drop them only where they are what a restore left that was cut off",
+            "name another cluster. Drop them only if an interrupted restore left them",
             reason="not-empty",
         )
 
@@ -100,8 +100,8 @@ def _refuse_silent(members):
     silent = [member["address"] for member in members if member["version"] is None]
     if silent:
         raise FleetError(
-            "Members of the cluster do not tell their release: {0}".format(some(silent)),
-            "all of them up, for a restore that fails in its middle leaves a part of the databases",
+            "Members of the cluster report no version: {0}".format(some(silent)),
+            "all members up, because a failed restore leaves partial databases",
             "start them, or wait a minute where they were just started",
             reason="member-silent",
         )

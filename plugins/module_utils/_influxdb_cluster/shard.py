@@ -54,7 +54,7 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
 
 def _is_lost(nodes, shard, owner):
     # type: (Any, Found, Found) -> bool
-    """Say whether an owner lacks a shard that others have. It must confirm that itself, because a copy overwrites its files."""
+    """Return whether an owner lacks a shard that others have. It must confirm that itself, because a copy overwrites its files."""
     if not owner["error"] or not readable(shard):
         return False
     return all(int(row["tags"]["id"]) != shard["id"] for row in nodes.statistics(owner["address"], "shard"))
@@ -96,13 +96,13 @@ def _find(shards, number):
 
 def copy_of(shard, address):
     # type: (Found, str) -> Optional[Found]
-    """The owner at an address, None where it is none."""
+    """Return the owner at an address, None if it is none."""
     return next((owner for owner in shard["owners"] if owner["address"].lower() == address.lower()), None)
 
 
 def _source(shard, address, now):
     # type: (Found, Optional[str], str) -> Found
-    """The copy to be copied: the one that was named, or the largest. What is written meanwhile would be missing in the new one."""
+    """Return the named or else the largest replica. It must be cold, because the copy would miss concurrent writes."""
     copies = sorted((owner for owner in shard["owners"] if not owner["error"]), key=lambda owner: owner["size"])
     found = copy_of(shard, address) if address else (copies or [None])[-1]
     if not found or found["error"]:
@@ -116,7 +116,7 @@ def _source(shard, address, now):
         raise _refusal(
             "shard-hot",
             "Shard {0} is written, or was until some minutes ago".format(shard["id"]),
-            "a cold one, for what is written during the copy would be missing in it",
+            "a cold shard, because the copy would miss concurrent writes",
             "close the current shards (influxdb_cluster_truncate), stop writing old points, and wait until it is cold",
         )
     return found

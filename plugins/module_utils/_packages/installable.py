@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What would keep a package from being installed here, found before anything is changed."""
+"""Checks, before any change, that a package can be installed."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -31,7 +31,7 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 
 def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return everything node_install_info tells. package: name, version, arch, relations, files; replaced: paths of files."""
+    """Return everything node_install_info reports. package: name, version, arch, relations, files; replaced: paths of files."""
     if package.get("binary"):
         targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
         return {"manager": "archive", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": fixed(targets, [], mounts)}
@@ -42,7 +42,7 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
 
 def fixed(replaced, files, mounts):
     # type: (List[str], List[str], str) -> List[Dict[str, str]]
-    """Return the files that cannot be replaced by renaming another one over them, and folders that cannot be written to."""
+    """Return the files that cannot be replaced by renaming another one over them, and directories that cannot be written to."""
     points = mount_points(mounts)
     found = []
     for path in replaced:
@@ -52,11 +52,11 @@ def fixed(replaced, files, mounts):
         elif _is_immutable(real):
             found.append({"path": real, "why": "immutable"})
     folders = sorted({_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]})
-    for folder in folders:
-        if os.statvfs(folder).f_flag & READ_ONLY:
-            found.append({"path": folder, "why": "read-only"})
-        elif _is_immutable(folder):
-            found.append({"path": folder, "why": "immutable"})
+    for directory in folders:
+        if os.statvfs(directory).f_flag & READ_ONLY:
+            found.append({"path": directory, "why": "read-only"})
+        elif _is_immutable(directory):
+            found.append({"path": directory, "why": "immutable"})
     return found
 
 
@@ -85,8 +85,8 @@ def _is_immutable(path):
     return bool(flags[0] & IMMUTABLE)
 
 
-def _existing(folder):
+def _existing(directory):
     # type: (str) -> str
-    while not os.path.isdir(folder):
-        folder = os.path.dirname(folder)
-    return folder
+    while not os.path.isdir(directory):
+        directory = os.path.dirname(directory)
+    return directory

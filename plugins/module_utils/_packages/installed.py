@@ -70,7 +70,7 @@ def dpkg_package(name, run, root=""):
 
 def dpkg_conffiles(text, root=""):
     # type: (str, str) -> List[Dict[str, Any]]
-    """Return the configuration files with whether they differ from the packaged ones; None where that cannot be told."""
+    """Return the configuration files with whether they differ from the packaged ones; None if that cannot be told."""
     fields = [line.split() for line in text.splitlines() if line.strip().startswith("/")]
     return [{"path": line[0], "modified": _modified(root + line[0], line[1])} for line in fields if line[-1] != "obsolete"]
 

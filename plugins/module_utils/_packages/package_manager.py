@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What dpkg and rpm have in common: how an installed package is told, and that one may have to wait for another."""
+"""The base class of dpkg and rpm, which waits for their locks and reports their failures."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,22 +19,22 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Installed = collections.namedtuple("Installed", ["version", "intact"])
-"""version: "" where the package is not there; intact: False after an installation that was interrupted or failed."""
+"""version: "" where the package does not exist; intact: False after an installation that was interrupted or failed."""
 
 Fields = collections.namedtuple("Fields", ["name", "version"])
 
 LEFT_BESIDE = (".dpkg-dist", ".dpkg-new", ".dpkg-old", ".rpmnew", ".rpmsave", ".rpmorig")
-"""Endings of what they write, replace or remove beside a configuration file that the user changed."""
+"""Suffixes of the files that they leave beside an edited configuration file."""
 DISPENSABLE = tuple("/usr/share/" + name for name in ("doc", "man", "info", "locale", "licenses", "lintian"))
-"""What minimal systems tell them not to unpack (path-exclude in dpkg.cfg, tsflags=nodocs of yum): no server needs it."""
+"""Directories that minimal systems exclude (path-exclude in dpkg.cfg, tsflags=nodocs in yum)."""
 TAIL = 30
-"""Lines that are kept of what was printed: what is missing is told before the error."""
+"""Output lines to keep. Missing dependencies are listed before the error."""
 LOCK_LIMIT = 300.0
 LOCK_PAUSE = 2.0
 
 
 class PackageManager(object):
-    """install(argv) -> (exit code, or None where it did not end, what it printed)."""
+    """install(argv) -> (exit code, or None if it did not end, what it printed)."""
 
     program = ""
 
@@ -47,12 +47,12 @@ class PackageManager(object):
     @staticmethod
     def locked(text):
         # type: (str) -> bool
-        """Did it give up because another one is running?"""
+        """Return whether the output says that another process holds the lock."""
         raise NotImplementedError
 
     def _change(self, argv, what, things):
         # type: (List[str], str, Iterable[str]) -> str
-        """Run it to its end, and return what it printed; wait for another one, such as the one a killed run left behind."""
+        """Run the package manager and return its output. Retries while its lock is held."""
         waited = 0.0
         code, text = self._install(argv)
         while code != 0 and self.locked(text) and waited < LOCK_LIMIT:
@@ -61,7 +61,7 @@ class PackageManager(object):
             code, text = self._install(argv)
         named = " and ".join(things)
         if code is None:
-            raise FleetError("{0} has not ended its work on {1} in the time it was given; it goes on".format(self.program, named))
+            raise FleetError("{0} timed out on {1} and is still running".format(self.program, named))
         if code != 0:
             raise self._failure("could not {0} {1} (exit code {2})".format(what, named, code), text)
         return text

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the package of a release holds that a node's own repositories offer: looked at, and not kept."""
+"""Inspects a package in the node's repositories without keeping it."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,12 +25,12 @@ def offered(wanted, packages):
     # type: (staging.Wanted, Any) -> Dict[str, Any]
     """Return what the repositories' package says of itself, in the form of fleet_package; sizes are bytes.
 
-    The package is fetched into a temporary folder of the system, which is removed again. Raises FleetError where the
+    The package is fetched into a temporary directory of the system, which is removed again. Raises FleetError if the
     repositories do not offer it, or it is not what it should be.
     """
-    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
-        path, _digest = staging.Repository(packages).fetch(wanted, folder)
+        path, _digest = staging.Repository(packages).fetch(wanted, directory)
         record = staging.prove(path, wanted, packages)
         return dict(
             packages.describe(path),
@@ -43,10 +43,10 @@ def offered(wanted, packages):
             size=record["size"],
         )
     except FleetError as error:
-        why = "The package {0} {1} for {2} cannot be had: {3}".format(
+        why = "The package {0} {1} for {2} is not available: {3}".format(
             wanted.name, wanted.version, wanted.arch, str(error).rstrip(".")
         )
-        remedy = packages.fresh + ", see that its sources hold the release, or give the package as a file"
+        remedy = packages.fresh + ", check that its sources hold the version, or give the package as a file"
         raise FleetError(why, None, remedy, reason="package-repository", why=why)
     finally:
-        shutil.rmtree(folder)
+        shutil.rmtree(directory)

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Package files that are kept ready on a node: found, downloaded, or remade from what is installed, and proved.
+"""Stages verified package files on a node: copied, downloaded or rebuilt from the installed files.
 
-packages, a parameter of most functions, is what knows the node's kind of them: Debs, Rpms or Archives.
+The parameter packages is the node's package format: Debs, Rpms or Archives.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -37,18 +37,18 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
-"""version: upstream (1.3.9), the number of a release or a package's (1.3.9-1); sha256: of a package that somebody published, or None."""
+"""version: upstream (1.3.9), the number of a version or a package's (1.3.9-1); sha256: of a package that somebody published, or None."""
 
 TEMPORARY = ".package-"
 KEEPS_EDITS = "keeps_edits"
 """Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
 FOR_ALL = ("all", "noarch")
-"""What packages say that fit every architecture."""
+"""The architectures of portable packages."""
 
 
 def wanted_here(name, version, arch=None, digest=None, run=run_command, binary=None):
     # type: (str, str, Optional[str], Optional[str], Callable[[List[str]], Any], Optional[str]) -> Tuple[Any, Wanted]
-    """Return what knows the node's kind of packages, and the wanted one: for this node, unless arch is given."""
+    """Return the node's package format and the requested package. binary selects an archive install."""
     if binary:
         return Archives(binary, run), Wanted(name, version, arch or installation.architecture(binary), digest)
     found = installed.package(name, run)
@@ -57,20 +57,20 @@ def wanted_here(name, version, arch=None, digest=None, run=run_command, binary=N
     return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest)
 
 
-def unpack(path, folder, binary=None):
+def unpack(path, directory, binary=None):
     # type: (str, str, Optional[str]) -> None
-    """Unpack a package's files into a folder, in place of what a run that was killed may have left there."""
-    shutil.rmtree(folder, ignore_errors=True)
-    os.mkdir(folder, 0o700)
+    """Unpack a package's files into a directory, in place of what a run that was killed may have left there."""
+    shutil.rmtree(directory, ignore_errors=True)
+    os.mkdir(directory, 0o700)
     if binary and path.endswith(Archives.ending):
-        Archives(binary).unpack(path, folder)
+        Archives(binary).unpack(path, directory)
     else:
-        (Rpms() if path.endswith(Rpms.ending) else Debs()).unpack(path, folder)
+        (Rpms() if path.endswith(Rpms.ending) else Debs()).unpack(path, directory)
 
 
 def obtain(sources, wanted, dest, packages, check_mode=False):
     # type: (List[Any], Wanted, str, Any, bool) -> Dict[str, Any]
-    """Return the package kept in dest, taken from the first source that has it if it is not there already.
+    """Return the package kept in dest, taken from the first source that has it if it does not exist already.
 
     Raises FleetError (reason no-rollback-package, tried: source -> why not) where none has it.
     """
@@ -90,7 +90,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
     if kept:
         return dict(kept, changed=False)
     raise FleetError(
-        "The package {0} {1} for {2} cannot be had. {3}".format(
+        "The package {0} {1} for {2} is not available. {3}".format(
             wanted.name, wanted.version, wanted.arch, " ".join("{0}: {1}".format(*one) for one in tried.items())
         ),
         "one of these sources to have it",
@@ -109,7 +109,7 @@ def _swap_is_unfinished(dest):
 
 def existing(dest, wanted, formats=(Debs, Rpms)):
     # type: (str, Wanted, Any) -> Optional[Dict[str, Any]]
-    """Return what an earlier run left in dest if it is the wanted package and still whole."""
+    """Return the record of the requested package if dest has it intact, else None."""
     for note in sorted(note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))):
         record = _read_note(note)
         path = note[: -len(".json")]
@@ -121,33 +121,30 @@ def existing(dest, wanted, formats=(Debs, Rpms)):
 
 def take(source, wanted, dest, packages):
     # type: (Any, Wanted, str, Any) -> Dict[str, Any]
-    """Bring the package into dest, prove it there, give it its name and note its digest beside it."""
+    """Fetch a package into dest, verify it and write its record beside it."""
     source.look(wanted, dest)
     lock.private_dir(dest)
     for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # by a run that was killed
         shutil.rmtree(left)
-    folder = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
+    directory = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
     try:
-        brought, digest = source.fetch(wanted, folder)
+        brought, digest = source.fetch(wanted, directory)
         record = dict(prove(brought, wanted._replace(sha256=digest), packages), source=source.result)
         path = os.path.join(dest, packages.file_name(record))
-        _write_note(os.path.join(folder, "note"), dict(record, **{KEEPS_EDITS: True}))
+        _write_note(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True}))
         os.rename(brought, path)
-        os.rename(os.path.join(folder, "note"), path + ".json")
+        os.rename(os.path.join(directory, "note"), path + ".json")
     finally:
-        shutil.rmtree(folder)
+        shutil.rmtree(directory)
     return dict(record, path=path)
 
 
-# Proof
+# Verification
 
 
 def prove(path, wanted, packages):
     # type: (str, Wanted, Any) -> Dict[str, Any]
-    """Return sha256, size, name, version and arch of a package file that is the wanted one and can be read to its end.
-
-    One with the wanted digest can: somebody has read it.
-    """
+    """Verify a package file and return sha256, size, name, version and arch. A matching digest saves reading the payload."""
     record = dict(packages.fields(path), sha256=sha256(path), size=os.path.getsize(path))
     if not matches(record, wanted):
         raise FleetError(
@@ -159,9 +156,9 @@ def prove(path, wanted, packages):
     return record
 
 
-def demand_digest(path, expected):
+def require_digest(path, expected):
     # type: (str, Optional[str]) -> None
-    """Raise FleetError where a file is not the one that was published; expected is None where that is not known."""
+    """Raise FleetError if a file is not the one that was published; expected is None if that is not known."""
     found = sha256(path)
     if expected and found != expected:
         raise FleetError("{0} has the sha256 {1}".format(path, found), expected, "get the file again")
@@ -169,7 +166,7 @@ def demand_digest(path, expected):
 
 def matches(record, wanted):
     # type: (Dict[str, Any], Wanted) -> bool
-    """Is a package, with name, version and arch, the one that is wanted?"""
+    """Return whether name, version and arch are the requested ones."""
     version = record["version"]
     return (
         record["name"] == wanted.name
@@ -195,9 +192,8 @@ def _write_note(path, record):
     os.chmod(path, 0o644)
 
 
-# Sources. look(wanted, dest) only reads, and raises FleetError with the reason where the package cannot be had;
-# fetch(wanted, folder) returns the path of the package in folder, and its digest where that vouches for the content, else None. result is
-# what the module calls the source.
+# Sources. look() is read-only and raises FleetError if the package is not available. fetch() returns the package's path, and its
+# digest if that vouches for the content. result is the source's name in the module's result.
 
 
 class File(object):
@@ -214,27 +210,27 @@ class File(object):
         # type: (Wanted, str) -> Dict[str, Any]
         if not self.path or not os.path.isfile(self.path):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
-        demand_digest(self.path, wanted.sha256)
+        require_digest(self.path, wanted.sha256)
         record = prove(self.path, wanted, self.packages)
-        require_room(dest, 0 if self._lies_in(dest) else record["size"])
+        require_disk_space(dest, 0 if self._lies_in(dest) else record["size"])
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
-    def fetch(self, wanted, folder):
+    def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        copy = os.path.join(folder, "package" + self.packages.ending)
-        bring = os.link if self._lies_in(os.path.dirname(folder)) else shutil.copyfile
+        copy = os.path.join(directory, "package" + self.packages.ending)
+        bring = os.link if self._lies_in(os.path.dirname(directory)) else shutil.copyfile
         bring(os.path.realpath(str(self.path)), copy)
-        demand_digest(copy, wanted.sha256)
+        require_digest(copy, wanted.sha256)
         return copy, wanted.sha256
 
     def _lies_in(self, dest):
         # type: (str) -> bool
-        """Is it in dest already? Then it takes no further room."""
+        """Return whether the file is already in dest, where it needs no more space."""
         return os.path.dirname(os.path.realpath(str(self.path))) == os.path.realpath(dest)
 
 
 class Cache(File):
-    """What the package manager keeps of its downloads."""
+    """The package manager's download cache."""
 
     name = result = "cache"
 
@@ -269,10 +265,10 @@ class Repository(object):
         record = {"name": wanted.name, "version": version, "arch": wanted.arch, "sha256": wanted.sha256, "size": None}
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
-    def fetch(self, wanted, folder):
+    def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        path = self.packages.download(wanted.name, self._offered(wanted), folder)
-        demand_digest(path, wanted.sha256)
+        path = self.packages.download(wanted.name, self._offered(wanted), directory)
+        require_digest(path, wanted.sha256)
         return path, wanted.sha256
 
     def _offered(self, wanted):
@@ -299,16 +295,16 @@ class Installed(object):
         found = self.packages.installed(wanted.name)
         if not matches(found, wanted):
             raise FleetError("{0} for {1} is installed".format(found["version"], found["arch"]))
-        require_room(dest, 2 * size_of([source for _path, source in self.packages.files(wanted.name)]))
+        require_disk_space(dest, 2 * size_of([source for _path, source in self.packages.files(wanted.name)]))
         record = {"name": wanted.name, "version": found["version"], "arch": found["arch"], "sha256": None, "size": None}
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
-    def fetch(self, wanted, folder):
+    def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
         sources = collections.OrderedDict(self.packages.files(wanted.name))
-        sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(folder), folder))
+        sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(directory), directory))
         files = list(sources.items())
-        package = self.packages.build(wanted.name, files, folder)
+        package = self.packages.build(wanted.name, files, directory)
         compare(self.packages.members(package), files)
         return package, sha256(package)
 
@@ -319,7 +315,7 @@ def compare(packed, files):
     regular = {path: source for path, source in files if os.path.isfile(source) and not os.path.islink(source)}
     wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if sha256(regular[path]) != packed[path]]
     if wrong:
-        raise FleetError("the package made anew differs from what is installed: {0}".format(", ".join(sorted(wrong)[:5])))
+        raise FleetError("the rebuilt package differs from what is installed: {0}".format(", ".join(sorted(wrong)[:5])))
 
 
 def size_of(paths):
@@ -328,9 +324,9 @@ def size_of(paths):
     return sum(os.path.getsize(path) for path in paths if os.path.isfile(path) and not os.path.islink(path))
 
 
-def require_room(dest, needed):
+def require_disk_space(dest, needed):
     # type: (str, int) -> None
-    """Raise FleetError where the file system of dest has less than needed bytes free."""
+    """Raise FleetError if the file system of dest has less than needed bytes free."""
     free = run_state.disk(dest)["free"]
     if free < needed:
-        raise FleetError("{0} bytes are free for {1}".format(free, dest), "{0} bytes".format(needed), "make room there")
+        raise FleetError("{0} bytes are free for {1}".format(free, dest), "{0} bytes".format(needed), "free disk space there")

@@ -2,16 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a swap keeps of a node for the way back, made once and never overwritten.
+"""A swap's backup for a rollback, taken once and never overwritten.
 
-    before.json, files/    what was there before any change; before.json is written last, so that it says "complete"
-    keep/, keep.json       paths copied while the service was stopped; keep/ appears complete, keep.json (digests) follows later
-    served                 the new release was ready at least once: what it wrote since is worth keeping
-    started                the new release may have run, and what it adds to the data was not moved away since
-    aside-N/               what the new release had written, where the copy of keep/ was put back; or it was renamed, beside its place
-    putting-back           the copy of keep/ is just being put back
-    replaced/              what else stood in the place of a file when it was replaced: somebody's later changes, and what dpkg
-                           left beside it
+    before.json, files/    the state before any change; before.json is written last and marks it complete
+    keep/, keep.json       paths copied while the service was stopped; keep/ appears atomically, its digests follow later
+    served                 the new version was ready at least once and may have acknowledged writes
+    started                the new version may have run, and its additions to the data have not been moved aside
+    aside-N/               the new version's data, if keep/ was restored and that data was not renamed in place
+    putting-back           keep/ is being restored
+    replaced/              other content that was overwritten: later edits and package manager leftovers
 """
 
 from __future__ import absolute_import, division, print_function
@@ -33,18 +32,18 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 SETTLED = 2.0
-"""Seconds for which a file was not changed, so that its time tells of every later change."""
+"""Seconds that a file must be unmodified before its mtime reliably shows later changes."""
 
 ASIDE = ".dbfleet-aside-{0}"
-"""Ending of what stood in the place of a copy that is always put back."""
+"""Suffix of the data that a rollback with put_back=always renames."""
 
 
-class Copies(object):
-    """The copies of one swap in their folder."""
+class Backup(object):
+    """The backup directory of one swap."""
 
-    def __init__(self, folder):
+    def __init__(self, directory):
         # type: (str) -> None
-        self.folder = folder
+        self.folder = directory
         self._settled = None  # type: Optional[float]
         self._before = {}  # type: Dict[str, Any]
 
@@ -54,17 +53,16 @@ class Copies(object):
 
     def before(self):
         # type: () -> Dict[str, Any]
-        """What was noted before any change; {} before that.
+        """Return the state recorded before any change, or {}. It is cached, because it is read often during downtime.
 
-        taken (epoch), package, enabled, put_back, folders, files, beside (those files), service (the files of the service), keep.
-        Read once: it is asked for all the time, also while the service is down.
+        Keys: taken (epoch), package, enabled, put_back, directories, files, beside (package manager leftovers), service (its files), keep.
         """
         self._before = self._before or read_json(self._path("before.json"))
         return self._before
 
     def retire(self):
         # type: () -> None
-        """Put copies of an earlier attempt under another name; the next attempt makes its own."""
+        """Rename the backup of an earlier attempt."""
         number = 1
         while os.path.exists("{0}.{1}".format(self.folder, number)):
             number += 1
@@ -73,7 +71,7 @@ class Copies(object):
 
     def take(self, dests, keep, facts):
         # type: (List[str], List[str], Dict[str, Any]) -> None
-        """Copy the files that are going to be replaced, and those of the service; note the paths that are copied later, and the facts."""
+        """Copy the service's files and those to be replaced, and record the facts and the paths to copy later."""
         tools.remove_entry(self._path("files"))
         make_folder(self._path("files"))
         beside = [os.path.realpath(dest) + ending for dest in dests for ending in LEFT_BESIDE]
@@ -98,7 +96,7 @@ class Copies(object):
 
     def former(self, dest):
         # type: (str) -> Dict[str, Any]
-        """The kept state of one file, {} where it is not among the copies or was not there."""
+        """Return the saved properties of a file, or {} if it was not saved or did not exist."""
         for entry in self._taken():
             if entry["dest"] == dest and entry["existed"]:
                 return entry
@@ -110,7 +108,7 @@ class Copies(object):
 
     def check(self):
         # type: () -> None
-        """Refuse copies that are not what was kept."""
+        """Raise FleetError if a saved file is missing or modified."""
         for entry in self._taken():
             if entry["existed"]:
                 self._check_file(entry)
@@ -129,7 +127,7 @@ class Copies(object):
         # type: (str) -> FleetError
         return FleetError(
             "the kept copy {0} is missing or was changed since it was made".format(self._path(copy)),
-            remedy="bring it back from a backup of the node, or move {0} away if nothing has to be put back".format(self.folder),
+            remedy="bring it back from a backup of the node, or move {0} away if nothing has to be restored".format(self.folder),
         )
 
     def files_as_before(self):
@@ -143,19 +141,19 @@ class Copies(object):
         now = tools.properties(entry["dest"])
         return all(now[name] == entry[name] for name in now)
 
-    def put_files_back(self):
+    def restore_files(self):
         # type: () -> bool
-        """True where a file had to be put back or removed."""
+        """Restore the replaced files; return whether any changed."""
         return bool(self._put_back(self.before()["files"]))
 
     def tidy(self):
         # type: () -> bool
-        """Undo what dpkg did beside the files: what it left there goes, what was there before is there again."""
+        """Remove new package manager leftovers such as .dpkg-dist, and restore earlier ones."""
         return bool(self._put_back(self.before().get("beside", [])))
 
-    def put_service_back(self, all_of_it):
+    def restore_service_files(self, all_of_it):
         # type: (bool) -> List[str]
-        """The files of the service that had to be put back: those that stay whatever the release, or all."""
+        """Restore the operator's service files, or all of them; return those that changed."""
         return self._put_back([entry for entry in self.before().get("service", []) if all_of_it or entry["stays"]])
 
     def _put_back(self, entries):
@@ -174,7 +172,7 @@ class Copies(object):
 
     def save_unknown(self, dest):
         # type: (str) -> None
-        """Before dest is replaced: keep its content if it is neither its former one nor kept here already."""
+        """Save dest before it is replaced, unless the backup already has its content."""
         if not os.path.isfile(dest):
             return
         found = tools.digest_of(dest)
@@ -189,7 +187,7 @@ class Copies(object):
 
     def copy_ahead(self, now):
         # type: (float) -> None
-        """Copy what the service, which still runs, does not change any more; take_kept then copies the rest."""
+        """Copy the settled files while the service runs; take_kept copies the rest."""
         settled = now - SETTLED
         for path, copy in self._to_copy():
             tools.copy_settled(path, copy, settled)
@@ -197,7 +195,7 @@ class Copies(object):
 
     def take_kept(self):
         # type: () -> None
-        """Copy paths of the stopped service; as little as possible, for every millisecond of it is downtime."""
+        """Copy the remaining files of the stopped service. This counts as downtime."""
         if self._settled is None:
             for path, copy in self._to_copy():
                 tools.copy_entry(path, copy)
@@ -208,19 +206,19 @@ class Copies(object):
 
     def _to_copy(self):
         # type: () -> List[Tuple[str, str]]
-        """The paths and where they are copied to, of which nothing is there yet."""
+        """Return source and destination of each path to copy."""
         tools.remove_entry(self._path("keep.partial"))
         os.mkdir(self._path("keep.partial"), 0o700)
         return self._places()
 
     def _places(self):
         # type: () -> List[Tuple[str, str]]
-        folder = self._path("keep.partial")
-        return [(entry["path"], os.path.join(folder, os.path.basename(entry["copy"]))) for entry in self._noted() if entry["existed"]]
+        directory = self._path("keep.partial")
+        return [(entry["path"], os.path.join(directory, os.path.basename(entry["copy"]))) for entry in self._noted() if entry["existed"]]
 
     def seal_kept(self):
         # type: () -> None
-        """Make the copies durable and note their digests: what can wait until the service is up again."""
+        """Flush the copies and record their digests, which can wait until the service is up."""
         if not self.has_kept() or os.path.exists(self._path("keep.json")):
             return
         tools.sync_tree(self._path("keep"))
@@ -233,33 +231,33 @@ class Copies(object):
 
     def _kept(self):
         # type: () -> List[Dict[str, Any]]
-        """What was copied while the service was stopped; nothing until all of it was."""
+        """Return the entries copied while the service was stopped; empty until the copy is complete."""
         return self._noted() if self.has_kept() else []
 
     def kept_differs(self):
         # type: () -> bool
-        """Is anything of the kept paths not as it was copied?"""
+        """Return whether a kept path differs from its copy."""
         return any(tools.survey(entry["path"]) != tools.survey(self._path(entry["copy"])) for entry in self._kept())
 
     def kept_is_broken(self):
         # type: () -> bool
-        """Was putting the copy back interrupted, or is a kept path gone?"""
+        """Return whether a restore was interrupted or a kept path is missing."""
         gone = any(entry["existed"] and not os.path.exists(entry["path"]) for entry in self._kept())
-        return gone or self.is_half_put_back()
+        return gone or self.is_partly_restored()
 
-    def is_half_put_back(self):
+    def is_partly_restored(self):
         # type: () -> bool
-        """Was putting the copy back interrupted? Until it is whole, the copy is all that there is."""
+        """Return whether a restore was interrupted, which leaves the backup as the only complete copy."""
         return os.path.exists(self._path("putting-back"))
 
     def renames(self):
         # type: () -> bool
-        """Is the copy to be put back in any case? What is in its place is then renamed, and not copied."""
+        """Return whether every rollback restores the copy. The current data is then renamed instead of copied."""
         return bool(self.before().get("put_back") == "always")
 
     def put_kept_back(self):
         # type: () -> str
-        """Put the copies in place, after what is there now was copied aside, or renamed; the name of that folder, or the ending."""
+        """Set the current data aside and restore the copy; return the directory or suffix of the former."""
         marker = self._path("putting-back")
         if not os.path.exists(marker):
             write_json(marker, {"aside": self._free_ending() if self.renames() else self._put_aside()}, durable=True)
@@ -296,7 +294,7 @@ class Copies(object):
 
     def mark_started(self):
         # type: () -> None
-        """From here on the new release may run, and what it adds to the data, the old one may misread."""
+        """Record that the new version may have written files that the old one would misread."""
         if os.path.isdir(self.folder):
             write_json(self._path("started"), {"started": True}, durable=True)
 
@@ -319,7 +317,7 @@ class Copies(object):
 
     def listing(self):
         # type: () -> List[str]
-        """The paths of which a copy is kept."""
+        """Return the backed-up paths."""
         files = [entry["dest"] for entry in self._taken() if entry["existed"]]
         return files + [entry["path"] for entry in self._kept() if entry["existed"]]
 
@@ -331,6 +329,6 @@ def _to_keep(path, copy):
 
 def _rename_once(path, aside):
     # type: (str, str) -> None
-    """What is in the place of a path that was renamed already is the copy, perhaps in part."""
+    """Rename a path unless that was done before; it then holds a possibly partial restore."""
     if os.path.lexists(path) and not os.path.lexists(aside):
         os.rename(path, aside)

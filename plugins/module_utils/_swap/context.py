@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One node as one swap sees it: what is there, whether that is what is wanted, and starting the service until it answers."""
+"""State inspection and service control shared by upgrade and rollback."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,43 +22,47 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Package, wanted_properties
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.service_state import Footing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
+    Observation,
+    Package,
+    wanted_properties,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.service_state import ServiceState
 
 try:
     from typing import Any, Callable, List, Optional, Sequence  # noqa: F401 (read by type comments)
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 CLOCK_SLACK = 0.05
-"""Seconds: a process's start is known by the clock tick, a file's change by the kernel's timer."""
+"""Seconds. Process start times and file times come from different coarse clocks."""
 
 SELINUX = ["/sys/fs/selinux/enforce", "/selinux/enforce"]
-"""One of them is there where it is on; the second one on CentOS 6."""
+"""One of these exists if SELinux is enabled; the second on CentOS 6."""
 
 WATCH_PAUSE = 0.4
 EXIT_LIMIT = 60.0
-"""Seconds after its first answer in which the service manager has to have seen that the service is up."""
+"""Seconds after the first response in which the service manager must report the service as started."""
 
 STAY = 1.0
-"""Seconds after that in which it must not end."""
+"""Seconds that the service must then keep running."""
 
 
-class Site(object):
-    """What both directions need of the node and of the copies. data: what the product has to do to its data, in that order."""
+class Context(object):
+    """The request, node and backup of one swap. data lists the product's data changes in order."""
 
     def __init__(self, request, node, copies, data, snapshots=NO_SNAPSHOTS, hooks=None):
-        # type: (Request, Node, Copies, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
+        # type: (Request, Node, Backup, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
         self.request = request
         self.node = node
         self.copies = copies
-        self.footing = Footing(request, node, copies)
+        self.service_state = ServiceState(request, node, copies)
         self.conffiles = ConffileGuard(node.packages, copies.folder)
         self.data = data
         self.hooks = hooks or Hooks()
@@ -71,7 +75,7 @@ class Site(object):
 
     def old_version(self):
         # type: () -> str
-        """The package version of the old release, "" where nobody knows it."""
+        """Return the old package version, or "" if it is unknown."""
         kept = self.copies.before().get("package", {}).get("version", "")
         return kept or (self.request.rollback_package.version if self.request.rollback_package else "")
 
@@ -81,7 +85,7 @@ class Site(object):
 
     def displaced(self):
         # type: () -> List[Package]
-        """The packages that go for the new release, as they were noted before any change."""
+        """Return the packages that the new version displaces, as recorded before any change."""
         return [Package(**value) for value in self.copies.before().get("displaced", [])]
 
     def package_names(self):
@@ -91,12 +95,12 @@ class Site(object):
 
     def missing(self):
         # type: () -> List[Package]
-        """Those of them that are not there, or not whole."""
+        """Return the displaced packages that are not fully installed."""
         return [one for one in self.displaced() if self.node.packages.installed(one.name) != Installed(one.version, True)]
 
     def install(self, paths):
         # type: (List[str]) -> None
-        """Install packages while the service runs, or not: one that would restart it by itself would do so on the other release's files."""
+        """Install packages, and keep their scripts from restarting the service on the other version's files."""
         restarts = any(self.node.packages.starts_service(path) for path in paths)
         if restarts:
             self.node.service.hold()
@@ -107,14 +111,14 @@ class Site(object):
                 self.node.service.release()
 
     def look(self):
-        # type: () -> Look
+        # type: () -> Observation
         state = self.node.service.state()
         placed = all(self.is_placed(spec) for spec in self.request.files)
-        return Look(self.installed(), placed, state, self.process(state), self.node.probe.ask(), self.node.old_probe.ask())
+        return Observation(self.installed(), placed, state, self.process(state), self.node.probe.ask(), self.node.old_probe.ask())
 
     def process(self, state):
         # type: (State) -> Any
-        """The process that listens; while none does (shards are loaded first), the main one of the service."""
+        """Return the listening process, or the service's main process while it is still loading."""
         listening = self.node.processes.serving(self.node.probe.port)
         return listening or (self.node.processes.process(state.pid) if state.pid else None)
 
@@ -127,20 +131,20 @@ class Site(object):
         return now == dict(wanted_properties(spec, former), sha256=tools.digest_of(spec.src))
 
     def is_swapped(self, look, trusted):
-        # type: (Look, bool) -> bool
-        """Is all as wanted? trusted: a finished swap said so, and only needs to be looked at again."""
+        # type: (Observation, bool) -> bool
+        """Return whether the upgrade is complete. trusted: a finished swap recorded that."""
         there = look.installed == Installed(self.request.package.version, True) and look.placed
         serves = look.state.running and self.node.probe.passes(look.answer) and not self.has_unfinished_data()
         return there and serves and (trusted or self.runs_new(look))
 
     def runs_new(self, look):
-        # type: (Look) -> bool
-        """Was the process started from the program on disk, after the last change to package and files?"""
+        # type: (Observation) -> bool
+        """Return whether the process started from the binary on disk, after the last change to package and files."""
         other = look.answer.version and not self.node.probe.passes(look.answer)
         return not other and look.process is not None and not look.process.replaced and self._started_last(look)
 
     def is_restored(self, look, trusted):
-        # type: (Look, bool) -> bool
+        # type: (Observation, bool) -> bool
         there = look.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
         serves = look.state.running and self.node.old_probe.passes(look.old_answer) and not self.copies.kept_is_broken()
         complete = not self.missing() and not self.conffiles.is_pending()
@@ -156,32 +160,32 @@ class Site(object):
 
     def _is_as_new(self):
         # type: () -> bool
-        """Is there still data in a form that a way back has to undo?"""
+        """Return whether the data has changes that a rollback must undo."""
         return self.copies.started() or self.has_new_data()
 
     def is_untouched(self, look):
-        # type: (Look) -> bool
-        """Does the process from before any change still serve?"""
+        # type: (Observation) -> bool
+        """Return whether the process from before the swap still serves."""
         taken = self.copies.before().get("taken")
         older = look.process is not None and (taken is None or look.process.started < taken)
         return older and self.node.old_probe.passes(look.old_answer)
 
     def _started_last(self, look):
-        # type: (Look) -> bool
+        # type: (Observation) -> bool
         return look.process is not None and look.process.started + CLOCK_SLACK >= self._changed_at()
 
     def _changed_at(self):
         # type: () -> float
-        """The time of the latest change to the package or a file; a rename counts, hence ctime."""
+        """Return the time of the latest change to the package or a file; a rename counts, hence ctime."""
         dests = {spec.dest for spec in self.request.files} | {entry["dest"] for entry in self.copies.before().get("files", [])}
         changes = [os.stat(dest).st_ctime for dest in dests if os.path.exists(dest)]
         return max(changes + [self.node.packages.changed_at(self.package_name())])
 
     def set_aside(self):
         # type: () -> List[str]
-        """Move away what the new release added to the data and the old one would misread; where it is now."""
+        """Move aside the files that the old version would misread, and return their new paths."""
         found = [(os.path.join(_literal(local(one["folder"])), one["pattern"]), local(one["folder"])) for one in self.request.left_by_new]
-        return [move_aside(path, folder) for pattern, folder in found for path in sorted(glob.glob(pattern))]
+        return [move_aside(path, directory) for pattern, directory in found for path in sorted(glob.glob(pattern))]
 
     def prepare_snapshot(self):
         # type: () -> bool
@@ -193,7 +197,7 @@ class Site(object):
 
     def stop(self):
         # type: () -> None
-        """Stop the service, and do not believe it: what goes on to serve would meet the new release's files."""
+        """Stop the service and verify that its process has exited."""
         before = self.process(self.node.service.state())
         self.node.service.stop()
         if before is None or not self.node.processes.alive(before):
@@ -202,13 +206,13 @@ class Site(object):
         if self.node.processes.alive(before):
             raise FleetError(
                 "the service {0} was stopped, and its process {1} is still there".format(self.node.service.name, before.pid),
-                "no process of the old release",
-                "end it by hand, for it was not started by this service; then call again",
+                "no process of the old version",
+                "stop the process manually, because this service did not start it, and run again",
             )
 
     def start(self):
         # type: () -> Starting
-        """Where SELinux is on, what came from the state folder needs the label of its new place, or the service may not read it."""
+        """Take the snapshot and start the service. Under SELinux, first relabel the files that came from the state directory."""
         if any(map(os.path.exists, SELINUX)):
             self.node.run_command(["restorecon", "-R"] + [spec.dest for spec in self.request.files] + self.request.keep)
         self.snapshots.take()
@@ -217,12 +221,12 @@ class Site(object):
 
 def _literal(path):
     # type: (str) -> str
-    """A path as glob wants it. Python 2.7 has no glob.escape."""
+    """Escape a path for glob. Python 2.7 has no glob.escape."""
     return re.sub(r"([*?[])", r"[\1]", path)
 
 
 class Starting(object):
-    """A service between its start and its first answer. job: the launched start, None where the service ran already."""
+    """A service between its start and its first answer. job: the launched start, None if the service ran already."""
 
     def __init__(self, node, job):
         # type: (Node, Any) -> None
@@ -238,7 +242,7 @@ class Starting(object):
 
     def wait(self, probe, answered):
         # type: (Probe, Callable[[], None]) -> None
-        """Until probe passes; calls answered() at that moment."""
+        """Wait until the probe passes, then call answered()."""
         try:
             wait_ready(probe, self._node.clock, self._node.sleep, self._failing)
         except FleetError as error:
@@ -248,28 +252,28 @@ class Starting(object):
 
     def stay(self):
         # type: () -> str
-        """An answer is not all: the service manager has to agree that the service is up, whatever the type of its unit, and it has to
-        stay so. What systemd takes for failed or still starting, it ends or starts anew some time later.
+        """Require that the service manager reports the service as up, and that it stays up.
 
-        The drop-in that gives later starts more time, "" where they need none.
+        systemd would later kill or restart a unit that it considers failed or still starting. Returns the path of a drop-in that extends
+        the start timeout, or "".
         """
         if self._job is not None:
             self._node.finish(self._job, EXIT_LIMIT)
         first = self._node.service.state()
         self._node.sleep(STAY)
         last = self._node.service.state()
-        reason = "its start has not ended for the service manager" if last.starting else failure([first, last])
+        reason = "the service manager still reports it as starting" if last.starting else failure([first, last])
         if reason or first.pid != last.pid:
             raise FleetError(
-                "the server answered, but {0}".format(reason or "the service was started anew at once"), log_tail=self._last_lines()
+                "the server responded, but {0}".format(reason or "the service restarted immediately"), log_tail=self._last_lines()
             )
-        return str(self._node.service.end_patience(self._took))
+        return str(self._node.service.reset_start_timeout(self._took))
 
     def _failing(self):
         # type: () -> str
-        """Asked every 10 ms; programs that answer it are started more rarely, to leave the processor to the service.
+        """Return why the start has failed, or "". The service manager is queried only every WATCH_PAUSE, to save CPU.
 
-        While the start has not ended, "failed" may be what the stop left behind; if the start fails, its exit code says so.
+        While the start command runs, "failed" may be left over from the stop, so only its exit code counts.
         """
         if self._node.clock() < self._next:
             return ""

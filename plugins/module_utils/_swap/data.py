@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a product has to do to its data while its service is down: handed to the swap, which knows no product."""
+"""Interfaces for product-specific data changes and snapshots during a swap's downtime."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,13 +15,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 class DataChange(object):
-    """One change of the data, made between the stop of the old release and the start of the new one. This one changes nothing.
+    """A data change between the old version's stop and the new version's start. This base class does nothing.
 
-    Each method may be called again after a kill at any moment, and goes by what it finds on the disk. note: tells the user a sentence.
+    Every method must be safe to repeat after a kill. note reports a message to the user.
     """
 
     step = "data"
-    """Its name among the steps of the swap; on the way back with undo_ before it."""
+    """The step's name; a rollback prefixes it with undo_."""
 
     def refuse(self):
         # type: () -> None
@@ -33,21 +33,21 @@ class DataChange(object):
 
     def refuse_stale(self):
         # type: () -> None
-        """Raise FleetError if the data has changed since this was prepared. Asked before the installation, and once more after the stop."""
+        """Raise FleetError if the data changed since preparation. Called before the installation and after the stop."""
 
     def is_unfinished(self):
         # type: () -> bool
-        """Was it begun, and is not known to be whole?"""
+        """Return whether the change began and is not known to be complete."""
         return False
 
     def is_to_be_undone(self):
         # type: () -> bool
-        """Is there anything that the way back has to undo?"""
+        """Return whether a rollback has anything to undo."""
         return False
 
     def needs_copy(self):
         # type: () -> bool
-        """Is the data in a form that the old release does not know, so that the copy of the kept paths has to be put back?"""
+        """Return whether the old version cannot read the data, so that the backup must be restored."""
         return False
 
     def replaced_data(self):
@@ -57,12 +57,12 @@ class DataChange(object):
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Make the change; whether there was anything to do."""
+        """Make the change; return whether there was anything to do."""
         raise NotImplementedError
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Undo it, before the copy of the kept paths is put back; whether there was anything to do."""
+        """Undo the change, before the backup is restored; return whether there was anything to do."""
         raise NotImplementedError
 
 

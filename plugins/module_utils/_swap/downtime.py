@@ -21,7 +21,7 @@ INTERVAL = 0.2
 
 
 @contextlib.contextmanager
-def watch_outage(node, process, journal):
+def watch_downtime(node, process, journal):
     # type: (Any, Any, Any) -> Iterator[None]
     """Poll the server while the block runs. If its process has ended by then, downtime counts from its last response."""
     if process is None or not node.processes.alive(process):

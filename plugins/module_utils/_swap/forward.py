@@ -2,11 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps from the old release to the new one, and the decision what happens when one fails.
+"""The upgrade steps of a swap, and the rollback when one fails.
 
-What is done is read from the node at each start, so that the steps can be taken up wherever a killed run left them. Their order makes that
-safe: files are put in place only after the new package, and put back before the old one returns. So a node that has the old package whole
-has its former files too, and copies can be made of it; from any other node no copy is ever made.
+Progress is read from the node, so a killed swap can resume at any step. Files are placed after the new package is installed and restored
+before the old one is. A node with the old package intact therefore has its old files, and only such a node is backed up.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,17 +21,17 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_outage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Back, standing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,10 +44,10 @@ STOPPED_ORDER = ("fresh", "keep_files", "snapshot", "copy_ahead", "stop", "copy_
 
 
 class Forward(object):
-    """Does what is still to be done. look: the node as it was found."""
+    """Runs the remaining upgrade steps. look is the node's state at the start."""
 
     def __init__(self, site, journal, look):
-        # type: (Site, Journal, Look) -> None
+        # type: (Context, Journal, Observation) -> None
         self.site = site
         self.journal = journal
         self.look = look
@@ -71,7 +70,7 @@ class Forward(object):
 
     def fresh(self):
         # type: () -> None
-        """What was prepared for the data and is out of date is found here, before anything is changed, or else when its turn comes."""
+        """Refuse prepared data changes that are out of date."""
         if not self.copies.kept_is_broken():
             self._refuse_stale()
 
@@ -82,9 +81,9 @@ class Forward(object):
 
     def keep_files(self):
         # type: () -> Optional[bool]
-        """Copies of an attempt that was undone are put aside when the node has lived on since.
+        """Back up the files. The backup of a rolled-back attempt is retired if the node has run since.
 
-        If its way back was killed, what the package left or changed must not become part of the new copies.
+        Leftovers of an interrupted rollback must not enter the new backup.
         """
         if self.journal.record["resumed"]:
             self.copies.tidy()
@@ -92,7 +91,7 @@ class Forward(object):
             self.site.conffiles.finish(self.site.package_names(), rollback=True)
         if self.copies.before() and self._copies_are_outdated():
             if self.copies.started():
-                self.site.footing.put_right(back=True)
+                self.site.service_state.restore(back=True)
             self.copies.retire()
         if self.copies.before():
             return False
@@ -100,14 +99,14 @@ class Forward(object):
         package = {"name": self.site.package_name(), "version": version}
         facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
-        facts.update(self.site.footing.facts(package["name"]))
+        facts.update(self.site.service_state.facts(package["name"]))
         self.site.conffiles.save(self.site.package_names())
         self.copies.take([spec.dest for spec in self.request.files], self.request.keep, facts)
         return True
 
     def _copies_are_outdated(self):
         # type: () -> bool
-        if self.copies.is_half_put_back() or self.site.has_new_data():  # a way back was killed that still needs them
+        if self.copies.is_partly_restored() or self.site.has_new_data():  # a rollback was killed that still needs them
             return False
         old = self.copies.before()["package"]["version"]
         at_start = self.look.installed == Installed(old, True)
@@ -131,7 +130,7 @@ class Forward(object):
         if self.request.stop_first:
             self._install_held()
         else:
-            with watch_outage(self.node, self.look.process, self.journal):
+            with watch_downtime(self.node, self.look.process, self.journal):
                 self.site.install([self.request.package.path])
         if self.look.process is not None and not self.request.stop_first and not self.node.processes.alive(self.look.process):
             self.journal.went_down()
@@ -140,7 +139,7 @@ class Forward(object):
 
     def _install_held(self):
         # type: () -> None
-        """The new release must not run before its files are in place."""
+        """The new version must not run before its files are in place."""
         self.node.service.hold()
         try:
             self.node.packages.install(self.request.package.path)
@@ -152,7 +151,7 @@ class Forward(object):
 
     def place_files(self):
         # type: () -> Optional[bool]
-        """What the package has to say about a file is in the one that is put in place; so what dpkg left beside goes first."""
+        """Remove the package manager's leftovers, whose content the merged files already include, and place the files."""
         self.site.conffiles.finish(self.site.package_names(), rollback=False)
         tidied = self.copies.tidy()
         due = [spec for spec in self.request.files if not self.site.is_placed(spec)]
@@ -166,9 +165,9 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.restart_due:
             return False
-        changed = self.site.footing.put_right(back=False)
+        changed = self.site.service_state.restore(back=False)
         if changed:
-            self.journal.note("the package replaced or changed {0}; they are as before again".format(", ".join(changed)))
+            self.journal.note("the package replaced or changed {0}; they were restored".format(", ".join(changed)))
         return self.site.hooks.configure_service(self.journal.note) or bool(changed)
 
     def reload(self):
@@ -202,7 +201,7 @@ class Forward(object):
 
     def copy_keep(self):
         # type: () -> Optional[bool]
-        """A way back that was killed while it put the copy back left half of it."""
+        """Copy the kept paths, or finish restoring them after an interrupted rollback."""
         if self.restart_due and self.copies.kept_is_broken():
             self.copies.put_kept_back()
             return True
@@ -213,7 +212,7 @@ class Forward(object):
 
     def data(self, change):
         # type: (DataChange) -> Optional[bool]
-        """One change may take hours, so one after it that is out of date by now is found before it."""
+        """Run one data change. It may take hours, so all changes are first checked for staleness."""
         if not self.restart_due:
             return False
         self._refuse_stale()
@@ -235,11 +234,11 @@ class Forward(object):
         # type: () -> None
         drop_in = self.starting.stay() if self.starting else ""
         if drop_in:
-            self.journal.note("the start took long: {0} gives later ones more time than the unit did".format(drop_in))
+            self.journal.note("the start was slow: {0} raises the unit's start timeout".format(drop_in))
 
     def _served(self):
         # type: () -> None
-        """From here on the copies are no reason to go back."""
+        """Record that the new version has served and may hold acknowledged writes."""
         self.journal.came_up()
         self.journal.record["served_by_new"] = True
         self.journal.attempt(self.copies.mark_served)
@@ -247,10 +246,10 @@ class Forward(object):
 
 
 class Swap(object):
-    """The whole of it, from the first change to the record of the end."""
+    """Runs a swap in the requested direction and records its outcome."""
 
     def __init__(self, site, journal, look):
-        # type: (Site, Journal, Look) -> None
+        # type: (Context, Journal, Observation) -> None
         self.site = site
         self.journal = journal
         self.look = look
@@ -276,24 +275,24 @@ class Swap(object):
         # type: (Exception, Forward) -> None
         reason = self._reason(error)
         if self.site.request.rollback == "manual":
-            self._end("failed", "{0}. {1}".format(reason, standing(self.site)))
+            self._end("failed", "{0}. {1}".format(reason, describe_state(self.site)))
             return
         self._back(reason, None, forward.starting is not None)
 
     def _back(self, reason, look, watched):
-        # type: (str, Optional[Look], bool) -> None
+        # type: (str, Optional[Observation], bool) -> None
         try:
-            Back(self.site, self.journal, look or self.site.look(), watched).run()
+            Rollback(self.site, self.journal, look or self.site.look(), watched).run()
         except Exception as error:
             second = self._reason(error)
-            told = "{0}. The way back failed too: {1}".format(reason, second) if reason else "The way back failed: {0}".format(second)
-            self._end("failed", "{0}. {1}".format(told, standing(self.site)))
+            told = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
+            self._end("failed", "{0}. {1}".format(told, describe_state(self.site)))
         else:
             self._end("restored", reason)
 
     def _reason(self, error):
         # type: (Exception) -> str
-        """The error as a sentence without its full stop; its last log lines go to the result, the one that says why into the sentence."""
+        """Return the error with its most relevant log line and no final period, and record the log tail."""
         self.journal.record["reason"] = self.journal.record["reason"] or getattr(error, "facts", {}).get("reason", "")
         if not isinstance(error, FleetError):
             self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]

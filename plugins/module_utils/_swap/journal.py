@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a swap while they happen: timed, written down after each change, and the time the service was away."""
+"""Records the steps of a swap, their durations and the downtime."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,7 +22,7 @@ RESULT = (
     ("changed", "finished", "outcome", "step", "steps", "downtime", "error", "reason", "notes")
     + ("served_by_new", "kept", "log_tail", "run")
 )
-"""What of the record a caller gets."""
+"""The record's keys that the module returns."""
 
 
 def new_record(swap_id, state, run):
@@ -39,7 +39,7 @@ def result_of(record):
 
 
 class Journal(object):
-    """now() is the time of day (epoch), clock() measures; write(record) keeps the record."""
+    """now() is the wall clock, clock() is monotonic, and write(record) stores the record."""
 
     def __init__(self, record, now, clock, write):
         # type: (Dict[str, Any], Callable[[], float], Callable[[], float], Callable[[Dict[str, Any]], None]) -> None
@@ -76,11 +76,11 @@ class Journal(object):
 
     def attempt(self, action):
         # type: (Callable[[], None]) -> None
-        """Do what completes the copies; a full disk, once the service was touched, makes it a note and no reason to give up."""
+        """Run an action that completes the backup. Once the service is changed, a full disk is only reported."""
         try:
             action()
         except EnvironmentError as error:
-            self.note("the copies could not be completed: {0}".format(error))
+            self.note("the backup could not be completed: {0}".format(error))
 
     def note(self, text):
         # type: (str) -> None
@@ -96,13 +96,13 @@ class Journal(object):
 
     def was_down_since(self, moment):
         # type: (float) -> None
-        """The service went away by itself, after that moment (epoch)."""
+        """Record that the service went down by itself after this time (epoch)."""
         if self.record["stopped_at"] is None:
             self.record["stopped_at"] = moment
 
     def came_up(self):
         # type: () -> None
-        """The service answers. What went down before this process began is measured by the time of day."""
+        """Record the end of the downtime. Downtime that began before this process is measured by the wall clock."""
         if self._down_at is not None:
             self.record["downtime"] = round(self._clock() - self._down_at, 4)
         elif self.record["stopped_at"] is not None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The real node behind a swap, and the request as the module's parameters give it."""
+"""Builds a swap's request and its access to the node from the module's parameters."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -37,13 +37,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SAFE_ID = re.compile(r"^[A-Za-z0-9][A-Za-z0-9._+-]*\Z")
 INSTALL_LIMIT = 7200.0
-"""Seconds. Scripts of the package give every file of a data folder its owner again, which takes its time on a big one."""
+"""Seconds. Package scripts chown the whole data directory, which can take long."""
 
 
 def request_from(parameters):
     # type: (Dict[str, Any]) -> Request
     if not SAFE_ID.match(parameters["id"]):
-        raise FleetError("the id is {0!r}".format(parameters["id"]), "letters, digits and . _ + -, for it names a folder")
+        raise FleetError("the id is {0!r}".format(parameters["id"]), "letters, digits and . _ + -, because it names a directory")
     return Request(
         parameters["id"],
         parameters["state"],
@@ -65,7 +65,7 @@ def request_from(parameters):
 
 def probes_from(ready, rollback_ready):
     # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Tuple[Probe, Probe]
-    """Of the new release and of the old one, which is asked at the same place for any version unless told otherwise."""
+    """Return the probes of the new and the old version. By default the old one accepts any version at the same URL."""
     return Probe(**ready), Probe(**(rollback_ready or dict(ready, version="")))
 
 
@@ -87,7 +87,7 @@ def node_from(parameters, log):
 
 def package_manager(parameters, run=run_command):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
-    """The one whose packages are to be installed; where there are none, the one that is there."""
+    """Return the manager class for the given packages, or the node's own if none is given."""
     given = [one["path"] for one in (parameters["package"], parameters["rollback_package"]) if one]
     is_rpm = given[0].endswith(".rpm") if given else run(["dpkg", "--version"]).rc == 127
     return Rpm if is_rpm else Dpkg
@@ -95,7 +95,7 @@ def package_manager(parameters, run=run_command):
 
 def installer(log, start):
     # type: (Log, Callable[[List[str]], Any]) -> Callable[[List[str]], Tuple[Optional[int], str]]
-    """Run a package manager to its end: the exit code and what it printed, which stays in the log."""
+    """Return a function that runs a package manager and returns its exit code and logged output."""
 
     def install(argv):
         # type: (List[str]) -> Tuple[Optional[int], str]

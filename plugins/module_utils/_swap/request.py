@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a swap is asked to do, and what was seen of the node."""
+"""The records of a swap: its request, its access to the node and the observed state."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -47,10 +47,10 @@ Request = collections.namedtuple(
 Node = collections.namedtuple(
     "Node", ["service", "packages", "processes", "probe", "old_probe", "log", "run_command", "finish", "now", "clock", "sleep"]
 )
-"""Everything a swap acts through. probe and old_probe ask for the new and the old release; finish waits for a launched program."""
+"""A swap's access to the node. probe and old_probe test the new and the old version; finish waits for a launched process."""
 
-Look = collections.namedtuple("Look", ["installed", "placed", "state", "process", "answer", "old_answer"])
-"""The node at one moment. placed: all files are as requested; process: the one that serves, None where none was found."""
+Observation = collections.namedtuple("Observation", ["installed", "placed", "state", "process", "answer", "old_answer"])
+"""The node at one moment. placed: all files are as requested; process: the one that serves, None if none was found."""
 
 
 def package_from(value):
@@ -85,7 +85,7 @@ def _gid(group):
 
 def wanted_properties(spec, former):
     # type: (FileSpec, Dict[str, Any]) -> Dict[str, Any]
-    """Owner and mode a file is to have: as requested, else as its predecessor, else those of a new file of ours."""
+    """Return a file's owner and mode: as requested, else those of the file it replaces, else the defaults."""
     return {
         "uid": former.get("uid", os.geteuid()) if spec.uid is None else spec.uid,
         "gid": former.get("gid", os.getegid()) if spec.gid is None else spec.gid,

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way back to the old release, from what was kept; only what is not as before is touched."""
+"""Restores the old version from a swap's backup, changing only what differs."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,15 +13,15 @@ import functools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_outage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
 
 try:
     from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -30,17 +30,15 @@ STOPPED_ORDER = ("stop", "files", "data", "keep", "install", "service", "reload"
 SERVING_ORDER = ("files", "install", "service", "reload", "stop", "data", "keep", "left", "start")
 
 
-class Back(object):
-    """A new release that serves goes on until the old package is installed; one that does not is stopped first.
+class Rollback(object):
+    """Runs the rollback. A healthy new version keeps serving until the old package is installed.
 
-    look: the node before the way back begins. watched: this very process started the new release and saw it fail all the time.
-
-    Only a watched failure proves that the new release never served. In all other cases it may have acknowledged writes, so what
-    it left is kept and the old release is tried on it first.
+    look is the node's state at the start. watched means that this process started the new version and saw it fail. Otherwise it may have
+    acknowledged writes, so the old version is first tried on the current data.
     """
 
     def __init__(self, site, journal, look, watched):
-        # type: (Site, Journal, Look, bool) -> None
+        # type: (Context, Journal, Observation, bool) -> None
         self.site = site
         self.journal = journal
         self.request = site.request
@@ -85,7 +83,7 @@ class Back(object):
         # type: () -> None
         if self.install_due and not self.request.rollback_package:
             raise FleetError(
-                "the package of the old release ({0} {1}) is needed (rollback_package)".format(self.site.package_name(), self.old),
+                "the package of the old version ({0} {1}) is needed (rollback_package)".format(self.site.package_name(), self.old),
             )
 
     def stop(self):
@@ -99,7 +97,7 @@ class Back(object):
 
     def files(self):
         # type: () -> Optional[bool]
-        return bool(self.copies.before()) and self.copies.put_files_back()
+        return bool(self.copies.before()) and self.copies.restore_files()
 
     def data(self, change):
         # type: (DataChange) -> Optional[bool]
@@ -108,21 +106,21 @@ class Back(object):
     def keep(self):
         # type: () -> Optional[bool]
         never_served = self.never_served and self.copies.kept_differs()
-        unreadable = self._is_changed_for_good() or any(change.needs_copy() for change in self.site.data)
+        unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.site.data)
         if self.untouched or not (self.copies.kept_is_broken() or never_served or unreadable):
             return False
         self._put_kept_back()
         return True
 
-    def _is_changed_for_good(self):
+    def _must_restore_data(self):
         # type: () -> bool
-        """The copy is put back before the old package returns: once that is there, the data is the old release's."""
+        """Return whether the backup must be restored. That happens before the old package is installed."""
         return self.copies.renames() and self.install_due and self.copies.kept_differs()
 
     def _put_kept_back(self):
         # type: () -> None
         aside = self.copies.put_kept_back()
-        self.journal.note("what the new release left in the kept paths was moved to {0}, and their copy put back".format(aside))
+        self.journal.note("what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside))
 
     def install(self):
         # type: () -> Optional[bool]
@@ -130,7 +128,7 @@ class Back(object):
         paths += [one.path for one in self.site.missing()]
         if paths:
             self._guard_conffiles(self.site.conffiles.begin)
-            with watch_outage(self.node, self.site.process(self.node.service.state()), self.journal):
+            with watch_downtime(self.node, self.site.process(self.node.service.state()), self.journal):
                 self.site.install(paths)
         self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
@@ -145,7 +143,7 @@ class Back(object):
 
     def service(self):
         # type: () -> Optional[bool]
-        changed = self.site.footing.put_right(back=True)
+        changed = self.site.service_state.restore(back=True)
         return self.site.hooks.restore_service(restarts=not self.untouched) or bool(changed)
 
     def reload(self):
@@ -158,7 +156,7 @@ class Back(object):
 
     def left(self):
         # type: () -> Optional[bool]
-        """The new release may have run for a moment only, and added to the data all the same."""
+        """Move aside what the new version added to the data, however briefly it ran."""
         if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.site.data):
             return False
         moved = self.site.set_aside()
@@ -185,13 +183,13 @@ class Back(object):
 
     def stay(self):
         # type: () -> None
-        drop_in = self.starting.stay() if self.starting else self.node.service.end_patience(0.0)
+        drop_in = self.starting.stay() if self.starting else self.node.service.reset_start_timeout(0.0)
         if drop_in:
-            self.journal.note("the start took long: {0} gives later ones more time than the unit did".format(drop_in))
+            self.journal.note("the start was slow: {0} raises the unit's start timeout".format(drop_in))
 
     def _start_after_all(self):
         # type: () -> None
-        """The old process ended after all, for example by a stop that a killed run had ordered."""
+        """Start the service if the old process has exited, for example by a killed run's stop command."""
         self.untouched = False
         self.journal.step("undo_start", self.start)
         self.journal.step("undo_ready", self.ready)
@@ -202,20 +200,20 @@ class Back(object):
 
     def _second_try(self, problem):
         # type: (str) -> None
-        """The old release does not come up on what the new one left: try the copy from before."""
-        self.journal.note("the old release did not come up on what the new one left: {0}".format(problem))
+        """Restore the backup, because the old version does not start on the current data."""
+        self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
         for name in ("stop", "put_kept_back", "reload", "start", "ready"):
             self.journal.step("undo_" + name.replace("put_kept_back", "keep"), getattr(self, name, self._put_kept_back))
 
 
-def standing(site):
-    # type: (Site) -> str
-    """Where the node stands, where the copies are and what to do: for an error that a person has to take up."""
+def describe_state(site):
+    # type: (Context) -> str
+    """Describe the node's state, the backup's location and the next step, for an error message."""
     installed = site.installed()
     parts = [
         "{0} {1}{2} is installed".format(site.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"),
         "the service {0} is {1}running".format(site.node.service.name, "" if site.node.service.state().running else "not "),
         "the files are {0}as before".format("" if site.copies.files_as_before() else "not "),
-        "the copies are in {0}".format(site.copies.folder),
+        "the backup is in {0}".format(site.copies.folder),
     ]
     return "Now {0}. What to do: remove the cause, then call again with state=swapped or state=restored".format(", ".join(parts))

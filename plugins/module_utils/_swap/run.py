@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One call of a swap: refuse, join the running one, start a process of its own for it, or find that all is as wanted."""
+"""One call of node_swap: validates the request, then joins the running swap, starts one, or finds nothing to do."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,8 +16,8 @@ import traceback
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Site
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Swap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
@@ -28,7 +28,7 @@ try:
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Look, Node, Request  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Node, Observation, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,20 +46,20 @@ class Call(object):
         self.node = node
         self.store = store
         self.spawn = spawn
-        self.site = Site(request, node, Copies(store.kept), data, snapshots, hooks)
+        self.site = Context(request, node, Backup(store.kept), data, snapshots, hooks)
 
     def predict(self):
         # type: () -> Dict[str, Any]
-        """What would change, by looking only; nothing is written."""
+        """Return the check mode result."""
         record = self.store.read()
         look = self.site.look()
-        check.request_fits(self.site, look, check.is_underway(record, self.request), staged=False)
+        check.validate(self.site, look, check.is_underway(record, self.request), staged=False)
         done = self._is_done(look, record)
         return dict(self._result("unchanged" if done else self.request.state), changed=not done)
 
     def perform(self, wait):
         # type: (float) -> Dict[str, Any]
-        """Wait at most so many seconds for the end; the result says whether it was reached."""
+        """Run the swap and wait a limited time; the result says whether it finished."""
         make_folder(self.store.folder)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
         if not self._take_lock(holder):
@@ -72,7 +72,7 @@ class Call(object):
 
     def _take_lock(self, holder):
         # type: (Dict[str, Any]) -> bool
-        """Whoever looks whether the lock is free holds it for that moment: only what holds it for longer is a swap."""
+        """Take the lock, with retries: a process that only tests it holds it briefly."""
         for _attempt in range(LOCK_ATTEMPTS):
             if self.store.lock.take(holder):
                 return True
@@ -94,7 +94,7 @@ class Call(object):
 
     def _holder(self):
         # type: () -> Dict[str, Any]
-        """Who holds the lock; written right after it was taken, so perhaps not yet."""
+        """Return the lock's holder, which is written just after the lock is taken."""
         for _attempt in range(20):
             holder = self.store.lock.holder()
             if holder:
@@ -104,7 +104,7 @@ class Call(object):
 
     def _find_done(self):
         # type: () -> Optional[Dict[str, Any]]
-        """The result of this very run, if a former call of it did not wait for the end."""
+        """Return this run's result if the swap finished after an earlier call returned."""
         record = self.store.read()
         if record.get("finished") and record["run"] == self.request.run:
             return result_of(record)
@@ -121,7 +121,7 @@ class Call(object):
         underway = check.is_underway(former, self.request)
         if self._is_done(looks[0], former):
             return self._finish_done(former, underway)
-        journal.step("verify", lambda: check.request_fits(self.site, looks[0], underway, staged=True))
+        journal.step("verify", lambda: check.validate(self.site, looks[0], underway, staged=True))
         self._take_over(record, former, looks[0], underway)
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
         journal.save()
@@ -129,7 +129,7 @@ class Call(object):
         return result_of(record)
 
     def _worker(self, journal, look):
-        # type: (Journal, Look) -> Callable[[], None]
+        # type: (Journal, Observation) -> Callable[[], None]
         def work():
             # type: () -> None
             journal.record["pid"] = os.getpid()
@@ -139,8 +139,8 @@ class Call(object):
         return work
 
     def _take_over(self, record, former, look, underway):
-        # type: (Dict[str, Any], Dict[str, Any], Look, bool) -> None
-        """Continue what a dead run left."""
+        # type: (Dict[str, Any], Dict[str, Any], Observation, bool) -> None
+        """Resume an interrupted swap."""
         if not underway:
             return
         record["resumed"] = True
@@ -149,7 +149,7 @@ class Call(object):
             record["stopped_at"] = former.get("stopped_at")
 
     def _is_done(self, look, record):
-        # type: (Look, Dict[str, Any]) -> bool
+        # type: (Observation, Dict[str, Any]) -> bool
         outcome = {"swapped": "swapped", "restored": "restored"}[self.request.state]
         trusted = bool(record.get("id") == self.request.id and record.get("finished") and record.get("outcome") == outcome)
         if self.request.state == "restored":
@@ -158,7 +158,7 @@ class Call(object):
 
     def _finish_done(self, former, underway):
         # type: (Dict[str, Any], bool) -> Dict[str, Any]
-        """All is as wanted. If a dead run got that far without saying so, it is said now."""
+        """Report that nothing is left to do, and complete the record of an interrupted swap."""
         if not underway:
             return self._result("unchanged")
         self.site.copies.tidy()
@@ -181,11 +181,11 @@ class Call(object):
 
     def _follow(self, run, wait):
         # type: (str, float) -> Dict[str, Any]
-        """Until the run is finished, its process is gone, or the time is over."""
+        """Wait until the swap finishes, its process dies or the time is up."""
         deadline = self.node.clock() + wait
         while True:
             over = self.store.lock.is_free() or self.node.clock() >= deadline
-            record = self.store.read()  # after the look at the lock: a process that is gone has written its last
+            record = self.store.read()  # after the inspect the lock: a process that is gone has written its last
             ours = record.get("run") == run
             if ours and record["finished"]:
                 return self._ended(record)
@@ -204,7 +204,7 @@ class Call(object):
 
 def _ended_in(former):
     # type: (Dict[str, Any]) -> str
-    return "taken up again after a run that ended in step {0}".format(former.get("step") or "(none)")
+    return "resumed after an interruption in step {0}".format(former.get("step") or "(none)")
 
 
 def detach(action, log):

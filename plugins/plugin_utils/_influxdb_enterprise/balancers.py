@@ -2,10 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which balancers a data node is taken out of while it is changed, and what speaks against that.
-
-A look is the result of haproxy_server for one of influxdb_enterprise_balancers, its item, where the node would be drained.
-"""
+"""Selects and checks the load balancers in which a data node is drained, from check mode results of haproxy_server."""
 
 from __future__ import annotations
 
@@ -22,7 +19,7 @@ REFUSALS: Mapping[str, str] = {
     "match": "balancer-server",
     "denied": "balancer-read-only",
 }
-"""The findings by the reason with which haproxy_server refuses; any other one is that the balancer cannot be asked."""
+"""Finding ids by failure reason; any other reason is balancer-unreachable."""
 
 
 def of_balancers(looks: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
@@ -34,14 +31,14 @@ def of_balancers(looks: Sequence[Facts], others: Sequence[Facts] = ()) -> list[F
 
 def _refusal(look: Facts) -> Finding:
     message, _mark, remedy = (
-        str(look.get("msg") or "A balancer cannot be asked").rstrip(".").partition(". What to do: ")
+        str(look.get("msg") or "A balancer cannot be queried").rstrip(".").partition(". What to do: ")
     )
     id_ = REFUSALS.get(look.get("reason", ""), "balancer-unreachable")
     return finding(id_, "error", message, remedy or "correct influxdb_enterprise_balancers")
 
 
 def _is_needed(look: Facts) -> bool:
-    """Say whether the requests of a balancer all go to this node."""
+    """Return whether the requests of a balancer all go to this node."""
     return "server" in look and not look["server"]["out"] and not look["others_up"]
 
 
@@ -55,16 +52,13 @@ def _last(look: Facts) -> Finding:
 
 
 def leaving(node: Facts, looks: Sequence[Facts]) -> dict[str, Any]:
-    """Return the node with the balancers that it is to be out of: those that send it requests, and can send them elsewhere.
-
-    What a run that died took it out of stays among them.
-    """
+    """Add to the node's drain list (out) the balancers in which it is enabled and another server is up."""
     found = [_name(look["item"]) for look in looks if not look["server"]["out"] and look["others_up"]]
     return {**node, "out": [*node["out"], *(one for one in found if one not in node["out"])]}
 
 
 def left(balancers: Sequence[Facts], node: Facts) -> list[Facts]:
-    """Return the balancers that a node is out of because of a run."""
+    """Return the balancers in which a run drained the node."""
     return [one for one in balancers if _name(one) in node["out"]]
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is known of a meta or data node of InfluxDB Enterprise or InfluxDB Cluster, put together from what the modules saw of it."""
+"""Builds the record of a meta or data node from module results."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ CONFIGURATIONS: Mapping[str, str] = {
 """Where the packages have the configuration of each kind of node."""
 
 METADATA_SINCE = (1, 2)
-"""InfluxDB Enterprise before this release does not read the metadata that later ones write (InfluxDB Enterprise 1.2, Upgrading)."""
+"""Older versions of InfluxDB Enterprise cannot read this one's metadata (InfluxDB Enterprise 1.2, Upgrading)."""
 
 HANDOFF_SINCE = (1, 3)
-"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes)."""
+"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 version notes)."""
 
 RANKS = 1000
-"""Between two turns of a cluster there is room for so many values of fleet_rank."""
+"""The range of fleet_rank within each group: meta followers, the leader, data nodes."""
 
 
 def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> dict[str, Any]:
@@ -103,12 +103,9 @@ def config_path(look: Facts) -> str:
 
 
 def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> dict[str, Any]:
-    """Return the node with the settings in force. config is the result of slurp for the file at path, host where others reach the node.
+    """Return the node with its effective settings. config and out are the slurped configuration and drain marker.
 
-    out is that for the note of the balancers that a run took the node out of.
-
-    installed is the package's release with both of its numbers. version is the one that names it, and that of before where a change was
-    interrupted.
+    installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
     """
     resume = unfinished(look, SWAP_ID)
     installed = look["package"]["upstream"]
@@ -123,11 +120,11 @@ def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> 
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }
-    return node if resume or not _was_stopped_to_go_back(look) else {**node, "resume": kept(node)["last"]}
+    return node if resume or not _was_stopped_for_rollback(look) else {**node, "resume": kept(node)["last"]}
 
 
-def _was_stopped_to_go_back(look: Facts) -> bool:
-    """Say whether a run stopped all nodes of a cluster to take them back, and did not come to change this one."""
+def _was_stopped_for_rollback(look: Facts) -> bool:
+    """Return whether a joint rollback stopped this node and was interrupted before changing it."""
     last = (look["state"]["journal"] or {"last": {}})["last"]
     return not look["service"]["active"] and last.get("phase") == "rollback" and last.get("status") != "ok"
 
@@ -152,19 +149,19 @@ def _settings(look: Facts, text: str, installed: str, path: str) -> dict[str, An
 
 
 def product(node: Facts) -> str:
-    """Return which of the two products a node is of, by its release."""
+    """Return which of the two products a node is of, by its version."""
     return "influxdb_cluster" if is_open_cluster(node["installed"]) else "influxdb_enterprise"
 
 
 def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
-    """Return what is known of the nodes of a cluster, without those that could not be looked at."""
+    """Return the records of the hosts that were inspected."""
     return [
         hostvars[host]["influxdb_enterprise_node"] for host in hosts if "influxdb_enterprise_node" in hostvars[host]
     ]
 
 
 def addresses(found: Sequence[Facts], kind: str) -> list[dict[str, Any]]:
-    """Return where the nodes of one kind answer."""
+    """Return the HTTP addresses of the nodes of one kind."""
     return [one["address"] for one in found if one["kind"] == kind]
 
 
@@ -178,13 +175,13 @@ def endpoints(found: Sequence[Facts]) -> list[dict[str, Any]]:
 
 
 def started_uniform(found: Sequence[Facts]) -> bool:
-    """Say whether the run found one version installed on all data nodes, and no interrupted change."""
+    """Return whether the run found one version installed on all data nodes, and no interrupted change."""
     data = [one for one in found if one["kind"] == DATA]
     return len({one["installed"] for one in data}) == 1 and not any(one["resume"] for one in data)
 
 
 def speaks_https(found: Sequence[Facts], kind: str) -> bool:
-    """Say whether the nodes of one kind speak HTTPS. All of a cluster do, or none."""
+    """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
     return any(one["settings"]["http"]["https"] for one in found if one["kind"] == kind)
 
 
@@ -205,7 +202,7 @@ def in_cluster(node: Facts, cluster: Facts, names: Sequence[str]) -> dict[str, A
 
 
 def member_in(cluster: Facts, node: Facts) -> dict[str, Any]:
-    """Return what a cluster tells of a node, or {} where it has none of its kind under one of its names."""
+    """Return the member that matches a node's kind and one of its names, or {}."""
     own = node["names"]
     ours = [one for one in cluster.get("members") or () if one["kind"] == node["kind"]]
     found = [one for one in ours if host_of(one) in own] or [
@@ -215,9 +212,9 @@ def member_in(cluster: Facts, node: Facts) -> dict[str, Any]:
 
 
 def proved(node: Facts, cluster: Facts) -> dict[str, Any]:
-    """Return the fingerprint of a meta node, whose data is who the members are: what it was, and is now."""
+    """Return a meta node's comparison record: the member list before and after."""
     before, after = node["members"], _names(cluster)
-    lost = [f"{name} is no member any more" for name in before if name not in after]
+    lost = [f"{name} is no longer a member" for name in before if name not in after]
     return {
         "level": "members",
         "before": {"members": len(before)},
@@ -241,10 +238,10 @@ def _short(host: str) -> str:
 
 
 def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str) -> dict[str, Any]:
-    """Return the node as the engine's planner reads it.
+    """Return the node for the planner.
 
-    An upgrade changes the meta nodes first, their leader as the last of them, and then the data nodes. The way back is the other way
-    round, for data nodes need meta nodes that are as new as they are. One whose change was interrupted comes before all others.
+    The upgrade order is meta followers, the leader, data nodes. A rollback reverses it, because data nodes must not be newer than meta
+    nodes. An interrupted node comes first.
     """
     turn = 2 if node["kind"] == DATA else int(node["leads"])
     needed = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
@@ -265,17 +262,17 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str
 
 
 def kept(node: Facts) -> dict[str, Any]:
-    """Return what the engine's recovery has to know."""
+    """Return the unfinished and the last change, for recovery and rollback."""
     return recovery(node, SWAP_ID)
 
 
 def runs(node: Facts, version: str) -> bool:
-    """Say whether a node has a release, which may be given with one of its numbers or both."""
+    """Return whether a node has a version, which may be given with one of its numbers or both."""
     return same(node["version"], version)
 
 
 def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
-    """Return how node_swap asks the server, on the node itself, whether it serves. A meta node tells its release to the others only."""
+    """Return the readiness probe for node_swap. A meta node's version is checked later, through the cluster."""
     if node["kind"] == DATA:
         return influxdb_arguments.ready(node, version, timeout)
     probe = influxdb_arguments.ready(node, "", timeout)
@@ -285,7 +282,7 @@ def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
 
 
 def folders(node: Facts) -> list[str]:
-    """Return the folders whose owner and mode have to outlast the installation of a package."""
+    """Return the directories whose owner and mode have to outlast the installation of a package."""
     settings = node["settings"]
     return [
         *(settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings),
@@ -294,7 +291,7 @@ def folders(node: Facts) -> list[str]:
 
 
 def rewrites_metadata(node: Facts, old: str, new: str) -> bool:
-    """Say whether the release old does not read the metadata that the release new writes."""
+    """Return whether the version old does not read the metadata that the version new writes."""
     return product(node) == "influxdb_enterprise" and release(old) < METADATA_SINCE <= release(new)
 
 
@@ -305,9 +302,9 @@ def needs_joint_rollback(node: Facts, old: str, new: str) -> bool:
 
 
 def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
-    """Return what node_swap has to move away on the way back of a data node from the release new to old.
+    """Return what node_swap has to move away in a rollback of a data node from the version new to old.
 
-    A release of InfluxDB Enterprise writes the files of the InfluxDB of the same number. All of InfluxDB Cluster are made of InfluxDB 1.8.
+    A version of InfluxDB Enterprise writes the files of the InfluxDB of the same number. All of InfluxDB Cluster are made of InfluxDB 1.8.
     """
     return (
         influxdb_arguments.left_by_new(node, old, new)
@@ -317,10 +314,9 @@ def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
 
 
 def unknown_shards(node: Facts, found: Facts, cluster: Facts) -> list[dict[str, str]]:
-    """Return the shards of a data node that its cluster does not know, as node_swap wants to have them: to be moved away.
+    """Return left_by_new entries for the shards that restored metadata does not list, because their ids would be reused.
 
-    found is the result of influxdb_shard_info, cluster that of influxdb_cluster_info, whose meta nodes have former metadata again: they
-    would give the numbers of these shards once more.
+    found is the result of influxdb_shard_info, cluster that of influxdb_cluster_info.
     """
     known = {(one["database"], one["retention_policy"], one["id"]) for one in cluster["shards"]}
     places = [(one["database"], one["policy"], one["id"]) for one in found["shards"]]
@@ -333,10 +329,7 @@ def unknown_shards(node: Facts, found: Facts, cluster: Facts) -> list[dict[str, 
 
 
 def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -> list[dict[str, str]]:
-    """Return the data nodes that have a fingerprint to be met: host, and id, the change before which it was taken.
-
-    Of a node that this run changes it is that change, else one that an earlier run left unproved.
-    """
+    """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one."""
     changes = {one["name"]: one["backup_id"] for one in plan["nodes"] if one["state"] == "upgrade"}
     found = []
     for host in hosts:
@@ -347,6 +340,6 @@ def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -
 
 
 def unproved(node: Facts) -> dict[str, Any]:
-    """Return the change after which nobody counted what the cluster holds: id, since, source and target; {} where there is none."""
+    """Return id, since, source and target of the oldest unverified change, or {}."""
     changes = [{**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"]))]
     return changes[0] if changes and not node["resume"] else {}

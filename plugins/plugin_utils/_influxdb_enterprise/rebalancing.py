@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a rebalance has to know of a cluster of InfluxDB, and what people read of it."""
+"""Builds the arguments and the output of a rebalance."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words impo
 Facts = Mapping[str, Any]
 
 FILLED = 0.9
-"""How much of the free space may be filled: data nodes need some of it to compact what they get."""
+"""The usable fraction of free space. Compactions need the rest."""
 
 
 def meta_nodes(cluster: Facts) -> list[dict[str, Any]]:
@@ -58,7 +58,7 @@ def room(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) ->
         )
         if said.get("rc") != 0:
             raise FleetError(
-                f"It is not known how much room {member['address']} has: {said.get('stderr') or 'it could not be asked'}",
+                f"The free disk space of {member['address']} is unknown: {said.get('stderr') or 'it could not be queried'}",
                 "every data node in the inventory, and its data in influxdb_rebalance_data_dir",
                 "correct that",
             )
@@ -90,10 +90,10 @@ def outcome(result: Facts) -> list[str]:
             "the last point. Run again then, or have the run wait (influxdb_rebalance_wait)."
         )
     elif not result["without_room"]:
-        lines.append("Every shard has the copies that its retention policy wants.")
+        lines.append("Every shard has the replication factor of its retention policy.")
     if result["unread"]:
         lines.append(
-            f"Not looked at, as their data nodes show no shard at all: {some(result['unread'])}. Run again once these are up."
+            f"Not inspected, as their data nodes show no shard at all: {some(result['unread'])}. Run again once these are up."
         )
     if record := result.get("comparison"):
         gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])

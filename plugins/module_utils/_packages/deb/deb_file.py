@@ -32,7 +32,7 @@ def members(path):
 
 def _each_member(path, look):
     # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
-    """Have each member of a package looked at, to its very end."""
+    """Have each member of a package inspected, to its very end."""
     # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
         ["dpkg-deb", "--fsys-tarfile", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What would keep dpkg from installing a package here: asked of dpkg itself, before anything is changed."""
+"""Checks a package's dependencies and file conflicts with dpkg, without changing anything."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,9 +23,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# dpkg looks at Depends when the files are in place already, and at the others before: so Depends is written as Pre-Depends here.
+# dpkg inspects Depends when the files are in place already, and at the others before: so Depends is written as Pre-Depends here.
 ASKED = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
-# With these it goes on after the first problem, and tells them all. A dry run changes nothing whatever is forced.
+# With these it continues after the first problem, and reports them all. A dry run changes nothing whatever is forced.
 DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
 # dpkg notes a dry run in its log as if it were an installation.
 ONLY_ASK = ["--dry-run", "--log=/dev/null"]
@@ -49,21 +49,19 @@ def obstacles(package, run):
 
 def unmet(package, without, run):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, str]]
-    """Return each relation of the package that the node does not meet, and what is there instead: an empty package with the same
-    relations is shown to dpkg. Conflicts with packages that are removed before (without) are none.
-    """
-    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    """Return the unmet relations, by testing an empty package that has them. Conflicts with the packages in without are ignored."""
+    directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
-        os.mkdir(os.path.join(folder, "DEBIAN"))
-        with io.open(os.path.join(folder, "DEBIAN", "control"), "w", encoding="utf-8") as control:
+        os.mkdir(os.path.join(directory, "DEBIAN"))
+        with io.open(os.path.join(directory, "DEBIAN", "control"), "w", encoding="utf-8") as control:
             control.write(u"" + control_of(package))
-        os.chmod(folder, 0o755)
-        built = run(["dpkg-deb", "-b", folder, folder + ".deb"])
-        answer = run(DRY_RUN + ONLY_ASK + ["--install", folder + ".deb"]) if built.rc == 0 else built
+        os.chmod(directory, 0o755)
+        built = run(["dpkg-deb", "-b", directory, directory + ".deb"])
+        answer = run(DRY_RUN + ONLY_ASK + ["--install", directory + ".deb"]) if built.rc == 0 else built
     finally:
-        shutil.rmtree(folder)
-        if os.path.exists(folder + ".deb"):
-            os.remove(folder + ".deb")
+        shutil.rmtree(directory)
+        if os.path.exists(directory + ".deb"):
+            os.remove(directory + ".deb")
     problems = problems_in(answer.out + answer.err, package["name"])
     if answer.rc != 0 and not problems:
         problems = [{"relation": "", "found": said(answer)}]
@@ -72,7 +70,7 @@ def unmet(package, without, run):
 
 def control_of(package):
     # type: (Dict[str, Any]) -> str
-    """Return the control file of a package that holds nothing and asks for the same."""
+    """Return the control file of an empty package with the same relations."""
     fields = collections.OrderedDict()  # type: Dict[str, List[str]]
     for field, shown in ASKED:
         if package["relations"].get(field):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Debian packages: which version is installed, what a file holds, and installing it without a question."""
+"""Queries and installs Debian packages non-interactively."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -28,13 +28,13 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 # --force-confold: a configuration file changed by the user is never asked about and never overwritten.
-# --force-downgrade: on by default, but dpkg.cfg can turn it off, and the way back needs it.
+# --force-downgrade: on by default, but dpkg.cfg can turn it off, and the rollback needs it.
 INSTALL = ["dpkg", "--force-confold", "--force-downgrade", "--install"]
 
 
 def parse_status(result):
     # type: (Result) -> Installed
-    """Read the answer of dpkg-query; dpkg keeps removed packages as "deinstall ok config-files"."""
+    """Read the response of dpkg-query; dpkg keeps removed packages as "deinstall ok config-files"."""
     status, _tab, version = result.out.strip().partition("\t")
     words = status.split()
     if result.rc != 0 or len(words) != 3 or words[2] in ("not-installed", "config-files"):
@@ -55,7 +55,7 @@ class Dpkg(PackageManager):
     @staticmethod
     def locked(text):
         # type: (str) -> bool
-        """The wording of 2013 and of today."""
+        """Match the messages of old and current dpkg."""
         return "locked by another process" in text or "Unable to acquire the dpkg" in text
 
     def installed(self, name):
@@ -87,10 +87,7 @@ class Dpkg(PackageManager):
 
     def brought(self, name, path):
         # type: (str, str) -> bool
-        """Is a file as the installed package brought it, there or as a copy that its scripts made of another of its files?
-
-        dpkg notes the MD5 of each file. A machine in FIPS mode knows none, and there every file counts as changed.
-        """
+        """Return whether a file's content is that of a packaged file. In FIPS mode, without MD5, every file counts as edited."""
         try:
             with open(path, "rb") as source:
                 return hashlib.md5(source.read()).hexdigest() in self._digests(name)
@@ -109,7 +106,7 @@ class Dpkg(PackageManager):
 
     def starts_service(self, path):
         # type: (str) -> bool
-        """Does the package start or restart its service by itself, as those of distributions do?"""
+        """Return whether the package starts or restarts its service, as distribution packages do."""
         script = self._run(["dpkg-deb", "-I", path, "postinst"]).out
         return "deb-systemd-invoke" in script or "invoke-rc.d" in script
 

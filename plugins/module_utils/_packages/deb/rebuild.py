@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Debian packages as files: what they hold, where a node may have some, and how one is made anew from what is installed."""
+"""Reads, finds and downloads .deb files, and rebuilds one from an installed package."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,17 +30,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 KIB = 1024
 CACHE = "/var/cache/apt/archives"
 RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
-"""The fields of a package that name others, as far as they can keep it from being installed."""
+"""The relationship fields that can prevent an installation."""
 LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited")
 # Four bounded tries at most: a node without a way to its repositories must not wait for long.
 APT = ["-q", "-o", "Acquire::Retries=1", "-o", "Acquire::http::Timeout=20", "-o", "Acquire::https::Timeout=20"]
 
 
 class Debs(object):
-    """What dpkg and apt know of package files. root is put before the paths of installed files, so that tests can bring their own."""
+    """The deb format for staging. root prefixes installed paths in tests."""
 
     ending = ".deb"
-    fresh = "bring the node's lists up to date (apt-get update)"
+    fresh = "refresh the node's package lists (apt-get update)"
 
     def __init__(self, run=run_command, root="", cache=CACHE):
         # type: (Callable[[List[str]], Any], str, str) -> None
@@ -71,20 +71,20 @@ class Debs(object):
         """Return the regular files and hard links of a package: path -> sha256 (of a link: that of what it links to)."""
         return deb_file.members(path)
 
-    def unpack(self, path, folder):
+    def unpack(self, path, directory):
         # type: (str, str) -> None
-        """Unpack a package's files below a folder."""
-        done = self.run(["dpkg-deb", "--extract", path, folder])
+        """Unpack a package's files below a directory."""
+        done = self.run(["dpkg-deb", "--extract", path, directory])
         if done.rc != 0:
             raise FleetError(
                 "{0} cannot be unpacked: {1}".format(path, done.err.strip()),
-                "a whole package, and room beside it",
-                "see to that and run again",
+                "a whole package, and disk space beside it",
+                "fix that and run again",
             )
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
-        """Return what a package says of itself beside its name: installed_size in bytes, relations, files, conffiles."""
+        """Return installed_size in bytes, relations, files and conffiles."""
         listed = self.run(["dpkg-deb", "-I", path, "conffiles"])
         conffiles = [line.strip() for line in listed.out.splitlines() if line.startswith("/")] if listed.rc == 0 else []
         files, texts = deb_file.contents(path, conffiles)
@@ -110,17 +110,17 @@ class Debs(object):
         rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
         return [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")]
 
-    def download(self, name, version, folder):
+    def download(self, name, version, directory):
         # type: (str, str, str) -> str
         """Fetch a version that is offered, and return its path."""
         package = "{0}={1}".format(name, version)
-        answer = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', folder] + APT + ["download", package])
-        found = glob.glob(os.path.join(folder, "*.deb"))
+        answer = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
+        found = glob.glob(os.path.join(directory, "*.deb"))
         if answer.rc != 0 or len(found) != 1:
             raise FleetError("apt-get download {0} failed: {1}".format(package, answer.err.strip()))
         return found[0]
 
-    # Made anew
+    # Rebuilt
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
@@ -128,7 +128,7 @@ class Debs(object):
         found = installed.dpkg_package(name, self.run, self.root)
         # The first word is what apt is to do with it, such as hold.
         if not found or not (found["status"] or "").endswith(" ok installed"):
-            raise FleetError("dpkg calls it {0}".format(found["status"] if found else "unknown"))
+            raise FleetError("its dpkg status is {0}".format(found["status"] if found else "unknown"))
         return found
 
     def files(self, name):
@@ -149,10 +149,10 @@ class Debs(object):
             raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
         return [pair for pair in pairs if pair[0] not in missing]
 
-    def build(self, name, files, folder):
+    def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
-        """Pack the files of an installed package again, with its own scripts, and return the package's path in folder."""
-        tree, package = os.path.join(folder, "tree"), os.path.join(folder, "package.deb")
+        """Pack the files of an installed package again, with its own scripts, and return the package's path in directory."""
+        tree, package = os.path.join(directory, "tree"), os.path.join(directory, "package.deb")
         os.mkdir(tree)
         copy_tree(files, tree)
         os.chmod(tree, 0o755)
@@ -165,10 +165,7 @@ class Debs(object):
 
     def _held(self, name):
         # type: (str) -> List[str]
-        """Return the paths that hold something, as the package's digests list them; where there are none, it is not known.
-
-        What is listed beside them is a folder, or a link: people move /var/lib/influxdb away, and nothing is lost by that.
-        """
+        """Return the paths in the package's digest list, if it has one. The others are directories or links, which may be missing."""
         digests = [path for path in self._control_files(name) if path.endswith(".md5sums")]
         lines = [line for path in digests for line in _lines(self.root + path)]
         return ["/" + line.split(None, 1)[1].strip() for line in lines if len(line.split(None, 1)) == 2]
@@ -184,16 +181,16 @@ class Debs(object):
     def _control(self, name, tree, present):
         # type: (str, str, List[str]) -> None
         """Write DEBIAN/: the fields that dpkg knows, and the package's own scripts and lists."""
-        folder = os.path.join(tree, "DEBIAN")
-        os.mkdir(folder)
-        os.chmod(folder, 0o755)
+        directory = os.path.join(tree, "DEBIAN")
+        os.mkdir(directory)
+        os.chmod(directory, 0o755)
         for path in self._control_files(name):
-            shutil.copy2(self.root + path, os.path.join(folder, path.rpartition(".")[2]))
-        _write(os.path.join(folder, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out))
+            shutil.copy2(self.root + path, os.path.join(directory, path.rpartition(".")[2]))
+        _write(os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out))
         kept = [path for path in self._conffiles(name) if path in present]
         if kept:
-            _write(os.path.join(folder, "conffiles"), "".join(path + "\n" for path in kept))
-            self.conffiles.backdate(name, os.path.join(folder, "conffiles"))
+            _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in kept))
+            self.conffiles.backdate(name, os.path.join(directory, "conffiles"))
 
 
 def _lines(path):
@@ -213,7 +210,7 @@ def copy_tree(files, tree):
     # type: (List[Tuple[str, str]], str) -> None
     """Copy files (path in the package, path on disk) below tree with owners, modes, times, symbolic and hard links.
 
-    A folder that is a symbolic link on this machine (/lib on a merged /usr) but has files below it is a folder in the package.
+    A directory that is a symbolic link on this machine (/lib on a merged /usr) but has files below it is a directory in the package.
     """
     folders = {os.path.dirname(path) for path, _source in files}
     linked = {}  # type: Dict[Tuple[int, int], str]
@@ -240,7 +237,7 @@ def _copy_one(source, copy, found):
     elif stat.S_ISREG(found.st_mode):
         shutil.copyfile(source, copy)
     else:
-        raise FleetError("{0} is neither a file nor a folder nor a link".format(source))
+        raise FleetError("{0} is neither a file nor a directory nor a link".format(source))
     os.lchown(copy, found.st_uid, found.st_gid)
     if not stat.S_ISLNK(found.st_mode):
         os.chmod(copy, stat.S_IMODE(found.st_mode))

@@ -47,7 +47,7 @@ class RpmConffiles(Conffiles):
 
     def record(self, name):
         # type: (str) -> str
-        """Return the current record, for restore(); empty where rpm has none."""
+        """Return the current record, for restore(); empty if rpm has none."""
         return self._query(name, "%|HEADERIMMUTABLE?{%{HEADERIMMUTABLE}}|\n").partition("\n")[0]
 
     def is_tainted(self, name):

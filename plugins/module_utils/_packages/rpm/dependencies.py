@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What would keep rpm from installing a package here: asked of rpm itself, before anything is changed."""
+"""Checks a package's dependencies and file conflicts with rpm, without changing anything."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,7 +30,7 @@ OTHER_NAMES = {"shadow-utils": "shadow"}
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """Return status, unmet, displaced and diverted of node_install_info. rpm diverts no files, and no package gives its own away."""
+    """Return status, unmet, displaced and diverted for node_install_info. With rpm, the last two are always empty."""
     there = run(["rpm", "-q", package["name"]])
     return {
         "status": ", ".join(there.out.split()) if there.rc == 0 else "",
@@ -43,9 +43,9 @@ def obstacles(package, run):
 def unmet(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
     """Return each relation of the package that the node does not meet: an empty package with the same relations is shown to rpm."""
-    folder = tempfile.mkdtemp(prefix="dbfleet-")
+    directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
-        path = os.path.join(folder, "question.rpm")
+        path = os.path.join(directory, "question.rpm")
         epoch, _colon, version = package["version"].rpartition(":")
         version, _dash, release = version.rpartition("-")
         header = dict(rpm_file.relation_tags(package["relations"]), NAME=package["name"], ARCH=package["arch"])
@@ -53,7 +53,7 @@ def unmet(package, run):
         rpm_file.write(path, dict(header, EPOCH=[int(epoch)]) if epoch else header, [])
         answer = run(TEST + [path])
     finally:
-        shutil.rmtree(folder)
+        shutil.rmtree(directory)
     text = answer.out + answer.err
     found = [one for one in map(problem, text.splitlines()) if one]
     if answer.rc != 0 and not found:
@@ -68,7 +68,7 @@ def problem(line):
     if needed:
         wanted = " ".join(part for part in needed.groups()[:2] if part)
         if needed.group(3):
-            return {"relation": "", "found": "{0} needs {1}, which the new release does not bring".format(needed.group(4), wanted)}
+            return {"relation": "", "found": "{0} needs {1}, which the new version does not bring".format(needed.group(4), wanted)}
         return {"relation": "depends on " + needed.group(1), "found": "no installed package provides " + wanted}
     if conflict:
         other = conflict.group(3 if conflict.group(2) else 1)
@@ -78,7 +78,7 @@ def problem(line):
 
 def _is_met(name, package, run):
     # type: (str, Dict[str, Any], Callable[[List[str]], Any]) -> bool
-    """By a file that the package brings itself, or under another name."""
+    """Return whether the package's own files, or a package of another name, meet the dependency."""
     return name in package["files"] or (name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0)
 
 

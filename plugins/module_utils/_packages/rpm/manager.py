@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""rpm packages: which version is installed, what a file holds, and installing it, an older one too.
+"""Queries, installs and downgrades rpm packages.
 
-rpm itself does it, on every system alike: yum, dnf and zypper each refuse a file, an older release or a node without repositories in a way
-of their own.
+rpm is called directly, because yum, dnf and zypper differ on local files, downgrades and hosts without repositories.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,9 +29,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# --oldpackage: the way back. --replacepkgs: an installation that was interrupted is done again.
-# --nodeps: node_install_info has asked before; here, a name that only some distributions know would keep the node from its old release.
-# --nodigest, --nosignature: the file was proved by its SHA-256, and new systems refuse the digests of old packages.
+# --oldpackage: the rollback. --replacepkgs: an installation that was interrupted is done again.
+# --nodeps: node_install_info has asked before; here, a name that only some distributions know would keep the node from its old version.
+# --nodigest, --nosignature: the file was verified by its SHA-256, and new systems refuse the digests of old packages.
 INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps", "--nodigest", "--nosignature"]
 REGISTER = INSTALL + ["--justdb", "--noscripts", "--notriggers", "--replacefiles", "--ignoresize"]
 RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
@@ -48,7 +47,7 @@ class Rpm(PackageManager):
     @staticmethod
     def locked(text):
         # type: (str) -> bool
-        """Recent releases wait by themselves."""
+        """Recent versions wait by themselves."""
         return "transaction lock" in text
 
     def installed(self, name):
@@ -75,10 +74,7 @@ class Rpm(PackageManager):
 
     def brought(self, name, path):
         # type: (str, str) -> bool
-        """Is a file as the installed package brought it, there or as a copy that its scripts made of another of its files?
-
-        Old packages note the MD5 of each file. A machine in FIPS mode knows none, and there every file counts as changed.
-        """
+        """Return whether a file's content is that of a packaged file. In FIPS mode, files with MD5 digests count as edited."""
         with io.open(path, "rb") as source:
             content = source.read()
         known = self._ask("[%{FILEDIGESTS}\n]", name)
@@ -89,7 +85,7 @@ class Rpm(PackageManager):
 
     def starts_service(self, path):
         # type: (str) -> bool
-        """Does its installation start or restart the service? The last script that runs is the old package's."""
+        """Return whether the installation starts or restarts the service. The old package's script runs last."""
         about = rpm_file.read_about(path)
         new = [about.header.get(tag, "") for tag in ("PRETRANS", "PREIN", "POSTIN", "POSTTRANS")]
         old = self._ask("%{PREUN}\n%{POSTUN}\n", about.name)
@@ -114,7 +110,7 @@ class Rpm(PackageManager):
 
     def _forget_all_but_one(self, name):
         # type: (str) -> None
-        """Of several versions on record, the last one has its files on disk. The others only stand in the way."""
+        """Remove stale versions from the database; the files on disk belong to the last one."""
         others = ["{0}-{1}".format(name, version.rpartition(":")[2]) for version in self._versions(name)[:-1]]
         if others:
             self._change(["rpm", "-e", "--justdb", "--noscripts", "--nodeps"] + others, "forget", others)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""rpm packages as files: what they hold, where a node may have some, and how one is made anew from what is installed."""
+"""Reads, finds and downloads .rpm files, and rebuilds one from an installed package."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -32,7 +32,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 CACHES = ("/var/cache/dnf", "/var/cache/yum", "/var/cache/zypp/packages")
 NONE = "(none)"
 COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDOR", "LICENSE", "GROUP", "URL")
-"""What a package says of itself, and that is said again of the one made anew."""
+"""The header tags that a rebuilt package inherits."""
 DOWNLOADS = (
     # dnf with its plugins, yum with its own, zypper.
     ["dnf", "-q", "download", "--destdir={folder}", "{package}"],
@@ -43,10 +43,10 @@ DOWNLOADS = (
 
 
 class Rpms(object):
-    """What rpm, and yum, dnf or zypper know of package files. root is put before the paths of installed files, for tests."""
+    """The rpm format for staging. root prefixes installed paths in tests."""
 
     ending = ".rpm"
-    fresh = "bring the node's lists up to date (yum makecache, or zypper refresh)"
+    fresh = "refresh the node's package lists (yum makecache, or zypper refresh)"
 
     def __init__(self, run=run_command, root="", caches=CACHES):
         # type: (Callable[[List[str]], Any], str, Tuple[str, ...]) -> None
@@ -87,7 +87,7 @@ class Rpms(object):
 
     def unpack(self, path, folder):
         # type: (str, str) -> None
-        """Unpack a package's files below a folder, with root as their owner."""
+        """Unpack a package's files below a directory, with root as their owner."""
         for entry in self._entries(path):
             target = folder + entry.path
             above = target if stat.S_ISDIR(entry.mode) else os.path.dirname(target)
@@ -102,7 +102,7 @@ class Rpms(object):
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
-        """Return what a package says of itself beside its name: installed_size in bytes, relations, files, conffiles."""
+        """Return installed_size in bytes, relations, files and conffiles."""
         about = rpm_file.read_about(path)
         wanted = (entry for entry in self._entries(path) if entry.path in about.conffiles)
         texts = {entry.path: entry.content.read().decode("utf-8", "replace") for entry in wanted}
@@ -138,7 +138,7 @@ class Rpms(object):
 
     def offered(self, name):
         # type: (str) -> List[str]
-        """Return the versions that the node's repositories offer, as the first tool that is there tells them."""
+        """Return the versions that the node's repositories offer, as the first tool that is there reports them."""
         for argv in (
             ["dnf", "-q", "repoquery", "--qf", "%{version}-%{release}\n", name],
             ["repoquery", "-q", "--show-duplicates", "--qf", "%{version}-%{release}", name],
@@ -164,14 +164,14 @@ class Rpms(object):
                 why = "{0}: {1}".format(argv[0], (answer.err or answer.out).strip())
         raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, why))
 
-    # Made anew
+    # Rebuilt
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
         """Return name, version and arch of a package that is installed as a whole."""
         found = installed.rpm_package(name, self.run)
         if not found or not found["installed"]:
-            raise FleetError("rpm calls it not installed")
+            raise FleetError("rpm reports it as not installed")
         return found
 
     def files(self, name):
@@ -186,7 +186,7 @@ class Rpms(object):
 
     def build(self, name, files, folder):
         # type: (str, List[Tuple[str, str]], str) -> str
-        """Pack the files of an installed package again, with its own scripts, and return the package's path in folder."""
+        """Pack the files of an installed package again, with its own scripts, and return the package's path in directory."""
         sources, package = dict(files), os.path.join(folder, "package.rpm")
         told = {tag: self._ask(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
         header = {tag: value for tag, value in told.items() if value}  # type: Dict[str, Any]
@@ -205,7 +205,7 @@ class Rpms(object):
         try:
             rpm_file.write(package, header, list(self._to_pack(name, sources)))
         except ValueError as error:
-            raise FleetError("the package could not be made anew: {0}".format(error))
+            raise FleetError("the package could not be rebuilt: {0}".format(error))
         return package
 
     def _to_pack(self, name, sources):

@@ -120,9 +120,9 @@ BUILD_HOST = "dbfleet.invalid"
 RELATIONS = (("Requires", "REQUIRE"), ("Provides", "PROVIDE"), ("Conflicts", "CONFLICT"), ("Obsoletes", "OBSOLETE"))
 LESS, GREATER, EQUAL = 2, 4, 8
 OF_RPM = 1 << 24
-"""A relation to rpm itself, which says what it has to be able to read."""
+"""Marks an rpmlib() dependency, which names a feature of rpm itself."""
 DEMANDED = (("CompressedFileNames", "3.0.4-1"), ("FileDigests", "4.6.0-1"), ("PayloadFilesHavePrefix", "4.0-1"))
-"""What it has to be able to read of the packages that are written here."""
+"""The rpm features that packages written here need."""
 
 CPIO, LARGE_CPIO = b"07070", b"07070X"
 LAST = "TRAILER!!!"
@@ -198,7 +198,7 @@ def _header(stream):
     try:
         found = {tag: _value(store, kind, offset, number) for tag, kind, offset, number in index}
     except (struct.error, IndexError):
-        raise ValueError("a header tells of more than it holds")
+        raise ValueError("a header entry exceeds the header")
     return found, start + content, size
 
 
@@ -215,7 +215,7 @@ def _value(store, kind, offset, number):
 
 
 class About(object):
-    """What a package says of itself, read from its header."""
+    """A package's metadata, read from its header."""
 
     def __init__(self, header):
         # type: (Dict[str, Any]) -> None
@@ -234,7 +234,7 @@ class About(object):
 
 def _relations(header, tag):
     # type: (Dict[str, Any], str) -> str
-    """Write relations as a spec file has them; of those to rpm itself, and to its own configuration, nobody needs to know."""
+    """Format relations as in a spec file, without rpmlib() and config()."""
     columns = [header.get(tag + part, []) for part in ("NAME", "FLAGS", "VERSION")]
     rows = [row for row in zip(*columns) if not row[1] & OF_RPM and not row[0].startswith(("rpmlib(", "config("))]
     return ", ".join(" ".join([name] + ([_sign(flags), version] if version else [])) for name, flags, version in rows)
@@ -247,7 +247,7 @@ def _sign(flags):
 
 def read_about(path):
     # type: (str) -> About
-    """Return what a package on disk says of itself."""
+    """Return the metadata of a package file."""
     try:
         with io.open(path, "rb") as stream:
             return About(read_headers(stream)[1])
@@ -349,7 +349,7 @@ def relation_tags(relations):
 
 def _common(header):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Add what every package has to say."""
+    """Add the mandatory tags."""
     names = header.get("REQUIRENAME", []) + ["rpmlib({0})".format(name) for name, _version in DEMANDED]
     flags = header.get("REQUIREFLAGS", []) + [OF_RPM | LESS | EQUAL] * len(DEMANDED)
     versions = header.get("REQUIREVERSION", []) + [version for _name, version in DEMANDED]
@@ -437,7 +437,7 @@ def _file_tags(packed):
         "FILEDEVICES": [1] * len(packed),
         "FILEINODES": [one.inode for one in packed],
         "FILELANGS": [one.file.language for one in packed],
-        "DIRINDEXES": [folders.index(folder) for folder in above],
+        "DIRINDEXES": [folders.index(directory) for directory in above],
         "BASENAMES": [os.path.basename(one.file.path) for one in packed],
         "DIRNAMES": folders,
         "FILEDIGESTALGO": [SHA256],
@@ -472,7 +472,7 @@ def _packed_value(kind, value):
 
 def _write_file(target, name, header, archive, unpacked):
     # type: (str, str, bytes, str, int) -> None
-    """Put the parts together. MD5 is what old releases of rpm compare; a machine in FIPS mode knows none, and its rpm neither."""
+    """Put the parts together. MD5 is what old versions of rpm compare; a machine in FIPS mode knows none, and its rpm neither."""
     try:
         digest = hashlib.md5(header)  # type: Any
     except ValueError:

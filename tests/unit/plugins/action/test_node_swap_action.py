@@ -80,7 +80,7 @@ def test_a_line_only_when_the_step_changes() -> None:
     assert node.said == [
         "installing the package",
         "waiting until the service answers",
-        "the new release serves, it was away for 0.24 s",
+        "the new version serves, it was down for 0.24 s",
     ]
 
 

@@ -67,7 +67,7 @@ def test_a_folder_of_something_else_is_refused_and_left_alone(source, tmp_path):
     (dest / "file").write_bytes(b"keep me")
     with pytest.raises(FleetError) as caught:
         copies.keep([str(source)], str(dest))
-    assert "no set of copies" in str(caught.value)
+    assert "not a backup" in str(caught.value)
     assert (dest / "file").read_bytes() == b"keep me"
 
 

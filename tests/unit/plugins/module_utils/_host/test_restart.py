@@ -62,7 +62,7 @@ def test_a_service_that_would_start_as_it_runs(proc):
         ({"ExecStart": COMMAND.format("-config /etc/influxdb/influxdb.conf -password hush")}, "-password ***"),
         ({"User": "tsdb"}, "runs as user influxdb, and would start as tsdb"),
         ({"Group": "tsdb"}, "runs as group influxdb, and would start as tsdb"),
-        ({"LimitNOFILE": "1024"}, "65536 files open, and could have 1024"),
+        ({"LimitNOFILE": "1024"}, "limit is 65536, and would be 1024"),
         ({"NeedDaemonReload": "yes"}, "daemon-reload"),
         ({"Environment": "INFLUXDB_DATA_DIR=/srv \"INFLUXDB_X=a b\""}, "INFLUXDB_DATA_DIR, INFLUXDB_X would have another value"),
     ],
@@ -112,5 +112,5 @@ def test_what_keeps_a_unit_from_starting_at_all(tmp_path):
     assert restart.prevented({"LoadState": "masked"}) == ["its unit is masked"]
     assert restart.prevented(dict(UNIT, UnitFileState="masked-runtime"), str(tmp_path)) == [
         "its unit is masked",
-        "its start command /usr/bin/influxd is not there, or not executable",
+        "its start command /usr/bin/influxd does not exist or is not executable",
     ]

@@ -34,10 +34,10 @@ FAILED, AGAIN = State(False, True, False, 0, False), State(False, False, True, 0
         ([UP, FAILED], "the service failed"),
         ([UP, DOWN], "the service ended"),
         ([UP, AGAIN], ""),
-        ([UP, AGAIN, UP._replace(pid=8)], "the service crashes and is restarted again and again"),
-        ([AGAIN, AGAIN], "the service crashes and is restarted again and again"),
+        ([UP, AGAIN, UP._replace(pid=8)], "the service is in a crash loop"),
+        ([AGAIN, AGAIN], "the service is in a crash loop"),
         ([UP, UP._replace(pid=8)], ""),
-        ([UP, UP._replace(pid=8), UP._replace(pid=9)], "the service crashes and is restarted again and again"),
+        ([UP, UP._replace(pid=8), UP._replace(pid=9)], "the service is in a crash loop"),
     ],
 )
 def test_failure(states, reason):
@@ -153,7 +153,7 @@ def test_a_start_that_came_near_its_limit_is_given_more_for_good(tmpdir, kind, a
     patient = Systemd("influxdb", programs.launch, programs.finish, programs.run, str(tmpdir))
     patient.be_patient(600)
     assert "=600" in tmpdir.join("run/systemd/system/influxdb.service.d/dbfleet-start.conf").read()
-    path = patient.end_patience(took)
+    path = patient.reset_start_timeout(took)
     assert tmpdir.join("run/systemd/system/influxdb.service.d").listdir() == []
     folder = tmpdir.join("etc/systemd/system/influxdb.service.d")
     assert [drop_in.read() for drop_in in folder.listdir()] == lasting if lasting else not path

@@ -201,7 +201,7 @@ def swap(dest):
         (cut(".manifest", 200), ".manifest is no good backup: it cannot be understood"),
         (swap, ".s2.tar.gz is no good backup: it holds metrics/keep/1/"),
         (lambda dest: shutil.copy(os.path.join(dest, MANIFEST), os.path.join(dest, "older.manifest")), "it has 2 manifests"),
-        (lambda dest: change_manifest(dest, lambda manifest: manifest.update(limited=True)), "a part of the cluster"),
+        (lambda dest: change_manifest(dest, lambda manifest: manifest.update(limited=True)), "only part of the cluster"),
     ],
 )
 def test_damage_is_found(dest, damage, told):

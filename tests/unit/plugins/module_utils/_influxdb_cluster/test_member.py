@@ -98,7 +98,7 @@ def test_names_of_hosts_have_no_capitals():
 
 def test_what_is_said_to_be_done_is_waited_for():
     assert change(Leader([META], late=3))[1] == 3
-    with pytest.raises(FleetError, match="the cluster does not show it"):
+    with pytest.raises(FleetError, match="the metadata does not show it"):
         change(Leader([META], does=False))
 
 

@@ -266,7 +266,7 @@ def test_a_run_that_was_ended_is_gone_on_with(cluster):
     assert not cluster.run(remove=True)["changed"]
 
 
-@pytest.mark.parametrize("release, words", [(None, "do not tell their release: data3"), ("1.8.10-c1.1.2", "several releases")])
+@pytest.mark.parametrize("release, words", [(None, "report no version: data3"), ("1.8.10-c1.1.2", "several versions")])
 def test_a_cluster_that_is_not_whole_is_left_alone(cluster, release, words):
     cluster.shard(1 * GB, [1])
     cluster.releases["data3:8088"] = release

@@ -87,7 +87,7 @@ def test_but_not_for_ever():
 def test_one_that_does_not_end_is_called_that():
     with pytest.raises(FleetError) as caught:
         dpkg([(None, "Unpacking influxdb")]).install("/stage/influxdb.deb")
-    assert "has not ended" in str(caught.value)
+    assert "timed out" in str(caught.value)
 
 
 def test_a_failure_shows_its_last_lines():

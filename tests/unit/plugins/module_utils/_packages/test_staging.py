@@ -126,7 +126,7 @@ def test_a_file_that_lies_in_the_folder_is_not_copied(tmp_path, monkeypatch, nam
     (tmp_path / "stage").mkdir()
     path, dest = build(tmp_path / "stage", name), str(tmp_path / "stage")
     os.symlink(path, str(tmp_path / "link"))
-    monkeypatch.setattr(staging, "require_room", lambda _dest, needed: pytest.fail("room") if needed else None)
+    monkeypatch.setattr(staging, "require_disk_space", lambda _dest, needed: pytest.fail("room") if needed else None)
     source = staging.File(str(tmp_path / through) if through else path, REAL)
     result = staging.obtain([source], WANTED, dest, REAL)
     assert result["path"] == os.path.join(dest, "influxdb_1.3.9-1_amd64.deb")
@@ -452,9 +452,9 @@ def test_listed_files_follow_diversions():
 
 
 def test_room_is_demanded(tmp_path):
-    staging.require_room(str(tmp_path), 1)
+    staging.require_disk_space(str(tmp_path), 1)
     with pytest.raises(FleetError, match="free for"):
-        staging.require_room(str(tmp_path), 1 << 62)
+        staging.require_disk_space(str(tmp_path), 1 << 62)
 
 
 def test_all_reasons_are_told(tmp_path):

@@ -160,7 +160,7 @@ class Host(object):
     def be_patient(self, _seconds):
         self.patient = True
 
-    def end_patience(self, took):
+    def reset_start_timeout(self, took):
         self.patient = False
         return "/etc/more.conf" if took > 45 else ""
 
@@ -663,7 +663,7 @@ class TestFailure(object):
         host.failing = {"install 1.3.9-1": FleetError("dpkg could not install the old one")}
         result = swap(host)
         assert result["outcome"] == "failed"
-        assert "The way back failed too: dpkg could not install the old one" in result["error"]
+        assert "The rollback failed too: dpkg could not install the old one" in result["error"]
         host.failing = {}
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
@@ -738,7 +738,7 @@ class TestKeep(object):
         result = swap(host, state="restored")
         assert result["outcome"] == "restored"
         assert "by 1.4.3" not in host.get("meta/meta.db")
-        assert "did not come up on what the new one left" in result["notes"][0] and "moved to" in result["notes"][1]
+        assert "did not start on the new version's data" in result["notes"][0] and "moved to" in result["notes"][1]
         assert_old(host)
 
     def test_a_put_back_that_was_interrupted_is_completed_before_the_old_release_starts(self, host):
@@ -938,7 +938,7 @@ class TestStay(object):
     def test_a_release_that_answers_and_is_still_starting_for_the_service_manager_goes_back(self, host):
         host.never_said_up = (NEW,)
         result = swap(host)
-        assert result["outcome"] == "restored" and "the server answered, but its start has not ended" in result["error"]
+        assert result["outcome"] == "restored" and "the server responded, but the service manager still reports" in result["error"]
         assert host.running == OLD and not host.patient
 
     def test_one_that_ends_right_after_its_first_answer_too(self, host):
@@ -951,7 +951,7 @@ class TestStay(object):
 
         host.sleep = end
         result = swap(host)
-        assert result["outcome"] == "restored" and "the server answered, but the service failed" in result["error"]
+        assert result["outcome"] == "restored" and "the server responded, but the service failed" in result["error"]
 
     def test_a_start_that_would_be_killed_next_time_is_told(self, host):
         answer = host.answer
@@ -962,7 +962,7 @@ class TestStay(object):
 
         host.answer = slowly
         result = swap(host)
-        assert result["outcome"] == "swapped" and "/etc/more.conf gives later ones more time" in result["notes"][-1]
+        assert result["outcome"] == "swapped" and "/etc/more.conf raises the unit's start timeout" in result["notes"][-1]
 
     def test_a_slow_start_is_given_its_time_and_nothing_of_it_stays(self, host):
         start, patient = host.start, []
@@ -1087,7 +1087,7 @@ REFUSALS = [
     ("renamed while it runs", lambda host: None, {"put_back": "always"}, "stop_first is not set"),
     ("a mount point", lambda host: None, {"put_back": "always", "stop_first": True, "keep": ["/proc"]}, "/proc is a mount point"),
     ("not running", lambda host: setattr(host, "running", ""), {}, "is not running"),
-    ("not serving", lambda host: host.behaviour.update({OLD: MUTE}), {}, "the old release is not ready"),
+    ("not serving", lambda host: host.behaviour.update({OLD: MUTE}), {}, "the old version is not ready"),
     ("another version", lambda host: setattr(host, "version", "1.2.0-1"), {}, "1.2.0-1 is installed"),
     ("half installed", lambda host: setattr(host, "intact", False), {}, "only in part"),
 ]
@@ -1132,7 +1132,7 @@ class TestRefusal(object):
         host.version = NEW + "-1"
         with pytest.raises(FleetError) as caught:
             swap(host, state="restored")
-        assert "there are no copies" in str(caught.value)
+        assert "there is no backup" in str(caught.value)
 
     def test_no_room_for_the_copies(self, host, monkeypatch):
         monkeypatch.setattr(check, "SPARE", 1 << 60)
@@ -1451,7 +1451,7 @@ class TestKilled(object):
             host.calls = []
             killed_swap(host, at)
         result = swap(host)
-        assert result["downtime"] > 0 and "taken up again" in result["notes"][0]
+        assert result["downtime"] > 0 and "resumed after" in result["notes"][0]
 
     def test_a_downtime_that_nobody_measured_is_not_told(self, host):
         at = 0
@@ -1461,4 +1461,4 @@ class TestKilled(object):
             killed_swap(host, at)
         result = swap(host)
         assert (result["outcome"], result["changed"], result["downtime"]) == ("swapped", True, None)
-        assert names(result, "running") == [] and result["notes"][-1] == "taken up again after a run that ended in step ready"
+        assert names(result, "running") == [] and result["notes"][-1] == "resumed after an interruption in step ready"

@@ -78,7 +78,7 @@ def test_a_cluster_that_cannot_be_asked_is_an_error() -> None:
     change = {"id": "influxdb_enterprise_1_2-1.1.5-1.2.5", "source": "1.1.5", "target": "1.2.5"}
     told = checks.preflight(node(DATA), "1.2.5", silent, DRAINED, [node(DATA), node(META, resume=change)], {})
     assert [one["remedy"] for one in told] == [
-        "undo the change that was cut off, with the playbook dbfleet.upgrade.recover"
+        "undo the interrupted change with the playbook dbfleet.upgrade.recover"
     ]
 
 

@@ -196,7 +196,7 @@ def test_a_meta_node_proves_who_is_a_member() -> None:
     found = node.in_cluster(known("meta"), CLUSTER, ["meta1"])
     assert node.proved(found, CLUSTER)["differences"] == []
     assert node.proved(found, {"members": MEMBERS[:2]})["differences"] == [
-        "data node 10.0.0.1:8088 is no member any more"
+        "data node 10.0.0.1:8088 is no longer a member"
     ]
 
 
@@ -279,3 +279,18 @@ def test_data_nodes_are_queried_at_their_inventory_address() -> None:
 
 def test_an_enterprise_meta_node_is_probed_at_a_documented_page() -> None:
     assert node.ready({**known("meta"), "installed": "1.1.5-c1.1.5"}, "1.2.5", 9)["url"].endswith(":8091/status")
+
+
+@pytest.mark.parametrize("kind", ["meta", "data"])
+def test_each_node_of_a_combined_host_needs_its_own_state_directory(kind: str) -> None:
+    both = seen(look("meta"), look("data"))
+    found = node.kind_of(both, kind, f"/var/lib/dbfleet-{kind}")
+    assert (found["kind"], found["combined"]) == (kind, True)
+    with pytest.raises(FleetError, match="fleet_state_dir"):
+        node.kind_of(both, kind, "/var/lib/dbfleet")
+
+
+def test_two_nodes_cannot_share_a_package() -> None:
+    both = seen(look("meta"), {**look("data"), "package": look("meta")["package"]})
+    with pytest.raises(FleetError, match="Both nodes"):
+        node.kind_of(both, "data", "/state/data")

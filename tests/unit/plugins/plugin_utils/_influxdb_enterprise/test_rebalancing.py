@@ -68,7 +68,7 @@ def test_a_tenth_of_the_free_space_is_left() -> None:
             {"influxdb_rebalance_disk": {"rc": 1, "stderr": "df: /data: No such file"}},
             "data1:8088 has: df: /data: No such",
         ),
-        ({}, "could not be asked"),
+        ({}, "could not be queried"),
         ({"ansible_host": "elsewhere"}, "no host of the inventory has its name"),
     ],
 )
@@ -89,7 +89,7 @@ def test_the_plan_has_a_line_for_each_shard() -> None:
 
 
 def test_the_end_says_what_is_left() -> None:
-    assert rebalancing.outcome(RESULT) == ["Every shard has the copies that its retention policy wants.", *HELD]
+    assert rebalancing.outcome(RESULT) == ["Every shard has the replication factor of its retention policy.", *HELD]
     [left, unread, *_held] = rebalancing.outcome({**RESULT, "left": [STEP], "unread": [3, 4]})
     assert left.startswith("1 step left (4.1 GB), as these shards are not cold yet.")
     assert "no shard at all: 3, 4." in unread

@@ -1,0 +1,107 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+backup-refused:
+  severity: error
+  meaning: "`influxdb_enterprise_backup` is `full`, and the backup cannot be taken."
+  action: Follow the message, or use `metadata`.
+balancer-last-server:
+  severity: blocker
+  meaning: No other server of the backend is up.
+  action: Bring one up, or accept client errors during the restart.
+balancer-read-only:
+  severity: error
+  meaning: The statistics page allows no changes.
+  action: Add `stats admin` to the HAProxy configuration.
+balancer-server:
+  severity: error
+  meaning: The backend does not exist, or no single server in it matches the node.
+  action: Correct `backend` or set `influxdb_enterprise_server`.
+balancer-unreachable:
+  severity: error
+  meaning: A load balancer's statistics page cannot be read.
+  action: Correct `influxdb_enterprise_balancers`.
+clients-write:
+  severity: blocker
+  meaning: Enterprise 1.2 cannot read the hinted handoff queues of 1.3.
+  action: Stop all writers, then accept the finding.
+cluster-unchecked:
+  severity: error
+  meaning: The meta leader cannot be queried.
+  action: Check the quorum, addresses and credentials.
+handoff-unchecked:
+  severity: error
+  meaning: The hinted handoff queues cannot be read.
+  action: Check the data nodes and the credentials.
+handoff-waiting:
+  severity: error
+  meaning: Hinted handoff queues are not empty.
+  action: Wait until they drain.
+index-unchecked:
+  severity: warning
+  meaning: The data directory could not be inspected.
+  action: Check the directory.
+key-readable:
+  severity: error
+  meaning: 1.12 and later do not start with a private key that other users can read.
+  action: Run `chmod 0600` on the key.
+member-missing:
+  severity: error
+  meaning: Members are missing from this `fleet_cluster` in the inventory, or from a rollback that needs all nodes.
+  action: Add them.
+member-order:
+  severity: error
+  meaning: Because of members outside the run, a data node would be newer than a meta node.
+  action: Upgrade meta nodes first. Roll back data nodes first.
+member-silent:
+  severity: error
+  meaning: A member reports no version. It is down or has just started.
+  action: Start it, or wait.
+member-unknown:
+  severity: error
+  meaning: No cluster member matches the host.
+  action: Use the member's name or address in the inventory.
+meta-disagrees:
+  severity: error
+  meaning: A meta node reports another leader or other Raft peers.
+  action: Wait, and restart it if that persists.
+meta-secret:
+  severity: error
+  meaning: From Enterprise 1.6.4, a meta node with authentication needs a shared secret to start.
+  action: Set `internal-shared-secret`.
+meta-unreached:
+  severity: error
+  meaning: A meta node does not respond.
+  action: Start it. Restarting another could lose the quorum.
+metadata-since:
+  severity: blocker
+  meaning: A rollback to Enterprise 1.1 restores the metadata from before the upgrade.
+  action: Export the newer data, then accept the finding.
+peers-differ:
+  severity: error
+  meaning: Raft and the metadata list different meta nodes.
+  action: Remove the lost meta node, or add it again.
+service-not-running:
+  severity: error
+  meaning: The service is stopped.
+  action: Start it.
+service-unknown:
+  severity: error
+  meaning: The service does not exist.
+  action: Set `influxdb_enterprise_service`.
+shard-copies-missing:
+  severity: blocker
+  meaning: Shards are under-replicated.
+  action: Run the playbook `influxdb_rebalance`, or accept the finding.
+shard-copy-single:
+  severity: blocker
+  meaning: Shards with one replica are unavailable while their node restarts.
+  action: Copy them, or accept the finding.
+shard-unowned:
+  severity: warning
+  meaning: Shards belong to no data node.
+  action: Import their data again.
+verification-deferred:
+  severity: warning
+  meaning: Data nodes outside the run have another version, so the data cannot be verified yet.
+  action: Finish with a run on the whole cluster.
