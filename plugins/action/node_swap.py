@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of a swap: call its module until the end, and bear a lost connection meanwhile."""
+"""Polls node_swap until the swap finishes, and reconnects after a lost connection."""
 
 from __future__ import annotations
 
@@ -27,37 +27,37 @@ TIMEOUT = 3600
 RECONNECT_TIMEOUT = 300
 
 STEPS = {
-    "look": "looking at the node",
+    "look": "inspecting the node",
     "verify": "verifying the staged package",
     "fresh": "comparing the metastore with its backup",
     "keep_files": "keeping copies",
     "install": "installing the package",
     "place_files": "putting files in place",
-    "service": "putting right what the package changed of the service",
+    "service": "restoring the service's unit and ownership",
     "reload": "reloading the service manager",
     "snapshot": "preparing the snapshot",
     "restore": "finishing an interrupted restore",
     "undo_restore": "restoring the snapshot",
     "stop": "stopping the service",
-    "copy_ahead": "copying what does not change any more",
-    "copy_keep": "copying what the service must not have changed",
+    "copy_ahead": "backing up settled files",
+    "copy_keep": "backing up the stopped service's files",
     "shards": "converting shards",
     "metastore": "restoring the metastore",
     "start": "starting the service",
-    "ready": "waiting until the service answers",
-    "stay": "seeing that it stays up",
-    "undo_stop": "going back: stopping the service",
-    "undo_files": "going back: putting files back",
-    "undo_shards": "going back: putting the former files of shards back",
-    "undo_metastore": "going back: moving away shards that the old version does not know",
-    "undo_keep": "going back: putting copies back",
-    "undo_install": "going back: installing the old package",
-    "undo_service": "going back: putting unit, owners and the like back",
-    "undo_reload": "going back: reloading the service manager",
-    "undo_left": "going back: moving away what the new version added",
-    "undo_start": "going back: starting the service",
-    "undo_ready": "going back: waiting until the service answers",
-    "undo_stay": "going back: seeing that it stays up",
+    "ready": "waiting until the service responds",
+    "stay": "checking that it stays up",
+    "undo_stop": "rollback: stopping the service",
+    "undo_files": "rollback: restoring files",
+    "undo_shards": "rollback: restoring converted shards",
+    "undo_metastore": "rollback: moving away shards that the old version does not know",
+    "undo_keep": "rollback: restoring the backup",
+    "undo_install": "rollback: installing the old package",
+    "undo_service": "rollback: restoring the service's unit and ownership",
+    "undo_reload": "rollback: reloading the service manager",
+    "undo_left": "rollback: moving away what the new version added",
+    "undo_start": "rollback: starting the service",
+    "undo_ready": "rollback: waiting until the service responds",
+    "undo_stay": "rollback: checking that it stays up",
 }
 ENDS = {
     "swapped": "the new version serves",
@@ -99,10 +99,9 @@ class ActionModule(FollowingAction):
 
 
 class Follower(Connected):
-    """Asks until the swap is finished; ask(True) is not to wait for that. say gets a line for each change of the step.
+    """Polls the swap and reports each step through say. ask(True) returns without waiting.
 
-    A worker outlives an ansible-playbook that is killed. Asking on, it would take up a swap that died on the node, while a
-    person recovers it. So nothing is asked any more once driven() is false.
+    Polling stops once driven() is false: a worker can outlive a killed ansible-playbook, and must not resume a swap during a recovery.
     """
 
     goes_on = "a swap that has begun continues by itself"
@@ -153,7 +152,7 @@ class Follower(Connected):
     def _late(self, answer: Answer) -> Answer:
         step = STEPS.get(answer.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not ended after {self.timeout:.0f} seconds; it is at: {step}. It continues, on the node. "
+            f"The swap has not ended after {self.timeout:.0f} seconds; it is at: {step}. It continues on the node. "
             "What to do: call again with the same id and state to wait for its end."
         )
         return dict(answer, failed=True, msg=message, disconnected=round(self.disconnected, 1))

@@ -79,7 +79,7 @@ def test_a_line_only_when_the_step_changes() -> None:
     assert node.follower().follow() == dict(DONE, disconnected=0.0)
     assert node.said == [
         "installing the package",
-        "waiting until the service answers",
+        "waiting until the service responds",
         "the new version serves, it was down for 0.24 s",
     ]
 

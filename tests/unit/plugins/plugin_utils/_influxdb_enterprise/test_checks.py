@@ -77,9 +77,7 @@ def test_a_cluster_that_cannot_be_asked_is_an_error() -> None:
     assert found(node(DATA), silent) == [("cluster-unchecked", "error")]
     change = {"id": "influxdb_enterprise_1_2-1.1.5-1.2.5", "source": "1.1.5", "target": "1.2.5"}
     told = checks.preflight(node(DATA), "1.2.5", silent, DRAINED, [node(DATA), node(META, resume=change)], {})
-    assert [one["remedy"] for one in told] == [
-        "undo the interrupted change with the playbook dbfleet.upgrade.recover"
-    ]
+    assert [one["remedy"] for one in told] == ["undo the interrupted change with the playbook dbfleet.upgrade.recover"]
 
 
 def test_writes_that_wait_for_another_node_are_an_error() -> None:
