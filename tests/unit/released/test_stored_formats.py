@@ -16,7 +16,7 @@ import pytest
 from ansible.playbook.task import Task
 
 from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan, fleet_report
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
 
@@ -79,7 +79,7 @@ def unpack_node(archive, directory, monkeypatch):
 
 @pytest.mark.parametrize("name", ["finished", "interrupted"])
 def test_the_state_directory_is_read(release, name, tmp_path, monkeypatch):
-    state = node.state(unpack_node(release / f"node-{name}.tar.gz", tmp_path, monkeypatch).path("state"))
+    state = run_state.state(unpack_node(release / f"node-{name}.tar.gz", tmp_path, monkeypatch).path("state"))
     assert (state["lock"]["run_id"], state["lock"]["target"]) == ("released", swaps.NEW)
     assert state["journal"]["last"]["phase"] == "upgrade"
     assert state["backups"] == [state["swap"]["id"]] == ["influxdb-1.3.9-1.4.3"]

@@ -66,7 +66,7 @@ def test_a_tenth_of_the_free_space_is_left() -> None:
     [
         (
             {"influxdb_rebalance_disk": {"rc": 1, "stderr": "df: /data: No such file"}},
-            "data1:8088 has: df: /data: No such",
+            "data1:8088 is unknown: df: /data: No such",
         ),
         ({}, "could not be queried"),
         ({"ansible_host": "elsewhere"}, "no host of the inventory has its name"),
