@@ -131,8 +131,8 @@ package-mismatch:
   action: Restart the service, or install the running version.
 package-none:
   severity: error
-  meaning: No installation of InfluxDB was recognized.
-  action: Check `influxdb_package` and `influxdb_program`, or install the package of the running version.
+  meaning: Neither a package nor an [archive installation](../archives.md) was found.
+  action: Set `influxdb_package` or `influxdb_service`.
 process-foreign:
   severity: error
   meaning: The service is stopped, and an influxd runs outside it.

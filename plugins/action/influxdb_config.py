@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Merges the configuration of a node on the controller: reads it and the old defaults there, and writes the merged one there."""
+"""Reads a node's configuration, merges it on the controller, and writes the result to the node."""
 
 from __future__ import annotations
 
@@ -34,13 +34,12 @@ ARGUMENTS: dict[str, Any] = {
 
 
 def command(argv: Sequence[str], quiet: bool = False) -> str:
-    """Return the shell command by which influxd prints a configuration, with an environment of its own.
+    """Return a shell command that runs influxd in a clean environment, so that no INFLUXDB_* variable alters its output.
 
-    INFLUXDB_* of whoever runs it would change what it prints. The folders are named because it refuses to print anything without
-    them, up to 0.13, or names those below the home of its user. From 1.0 to 1.2 it says that the web administration interface is
-    on, which it is on no server by itself (influxdata/influxdb v1.2.4, NewDemoConfig).
+    Without explicit directories, influxd prints nothing (up to 0.13) or paths in the user's home. 1.0 to 1.2 wrongly print the
+    admin interface as enabled (v1.2.4, NewDemoConfig).
 
-    quiet is for what it complains of, in place of what it prints: an SSH connection with a terminal would mix both.
+    quiet returns only stderr, which an SSH terminal would otherwise mix with stdout.
     """
     folders = {keys.variable(place): path for place, path in keys.PATHS.items()}
     variables = {
@@ -71,11 +70,11 @@ class ActionModule(ActionBase):
 
     def _merge(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         old = self._read(options["path"], task_vars)
-        defaults = self._ask(
+        defaults = self._run_config(
             options["program"],
             "/dev/null",
             f"the defaults of {options['from_version']}",
-            "say where the program of the old release is (influxdb_program of the role, program of the module)",
+            "set influxdb_program (module option: program) to the old version's binary",
         )
         merged = merge(
             old,
@@ -85,11 +84,11 @@ class ActionModule(ActionBase):
             options["to_version"],
             options["environment"],
         )
-        self._ask(
+        self._run_config(
             options["program"],
             options["path"],
-            "a configuration with which the running release would start again",
-            "correct what influxd names, and see that the service starts with it",
+            "a configuration that the running version can restart with",
+            "fix this error and check that the service starts",
             quiet=True,
         )
         changed = bool(options["dest"]) and self._write(options["dest"], merged.text, task_vars)
@@ -110,7 +109,7 @@ class ActionModule(ActionBase):
         validated = bool(program) and not (changed and self._task.check_mode)
         if validated:
             advice = ("a configuration that the new version accepts", "correct the node's configuration and run again")
-            warnings = self._ask(program, dest, *advice, quiet=True)
+            warnings = self._run_config(program, dest, *advice, quiet=True)
             if "deprecated" in warnings.lower():
                 raise FleetError(f"{program} reports deprecated settings in {dest}: {mask(warnings.strip())}", *advice)
         return {"dest": dest, "sha256": hashlib.sha256(merged.text.encode()).hexdigest(), "validated": validated}
@@ -125,8 +124,8 @@ class ActionModule(ActionBase):
             "after": mask(merged.text),
         }
 
-    def _ask(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
-        """Let influxd read a configuration, and return what it prints. Without quiet, secrets would be in the answer."""
+    def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
+        """Run influxd config on a file and return the output. Unless quiet, it includes the file's secrets."""
         done = self._low_level_execute_command(command([program, "config", "-config", path], quiet))
         if done["rc"] != 0:
             said = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
@@ -134,27 +133,27 @@ class ActionModule(ActionBase):
         return str(done["stdout"])
 
     def _read(self, path: str, task_vars: dict[str, Any]) -> str:
-        """Return the text of a file of the node. Works in check mode too."""
+        """Read a file on the node, also in check mode."""
         result = self._execute_module(
             module_name="ansible.legacy.slurp", module_args={"src": path}, task_vars=task_vars
         )
         if result.get("failed"):
             raise FleetError(
                 f"{path} cannot be read: {result.get('msg') or result.get('module_stderr')}",
-                "the configuration that influxd reads, and a user of the task who can read it",
-                "say where it is (influxdb_config_path of the role, path of the module), or use become: true",
+                "a readable InfluxDB configuration",
+                "set influxdb_config_path (module option: path), or use become: true",
             )
         return decode(base64.b64decode(result["content"]))
 
     def _write(self, path: str, text: str, task_vars: dict[str, Any]) -> bool:
-        """Write a file that only its owner can read, and return whether it was another; in check mode, whether it is."""
+        """Write a file with mode 0600, except in check mode, and return whether it differed."""
         result = self._execute_module(
             module_name="dbfleet.upgrade.node_note", module_args={"path": path, "content": text}, task_vars=task_vars
         )
         if result.get("failed"):
             raise FleetError(
                 f"{path} cannot be written: {result.get('msg')}",
-                "room in the state folder",
-                "see to it that there is some, and run again",
+                "free disk space in the state directory",
+                "free some space and run again",
             )
         return bool(result["changed"])

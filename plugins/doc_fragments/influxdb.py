@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of every module that speaks to InfluxDB over HTTP."""
+"""Connection options of the modules that use InfluxDB's HTTP API."""
 
 from __future__ import annotations
 
@@ -15,13 +15,11 @@ options:
     type: int
     default: 8086
   ssl:
-    description: Whether the server speaks HTTPS.
+    description: Whether to use HTTPS.
     type: bool
     default: false
   username:
-    description:
-      - An administrator of the server. Others see only a part of the databases.
-      - Needed only where the server asks for a password (C(auth-enabled = true)).
+    description: An administrator. Other users do not see every database. Only needed with C(auth-enabled = true).
     type: str
   password:
     description:
@@ -30,19 +28,15 @@ options:
     type: str
   timeout:
     description:
-      - Seconds to wait for a connection, and for the next byte of an answer. A request is made once and not tried again.
-      - The server is silent while it counts; a folder of very large shards needs a longer time.
+      - Connect and read timeout in seconds. Requests are not retried.
+      - The server sends nothing while it counts, so very large shards need a higher value.
     type: int
     default: 30
 requirements:
   - influxdb >= 5.3.0 (Python library), on the host on which the module runs
 notes:
-  - >-
-    A failure returns RV(ignore:reason), so that a play can decide without reading prose.
-    V(credentials) means that the user or password is wrong or not an administrator's;
-    V(tls) that the certificate is not trusted, has expired or belongs to another name;
-    V(unreachable) that nobody answers in time;
-    V(server) that the answer is an error or cannot be understood.
+  - A failure returns RV(ignore:reason). V(credentials) means a failed login or a user who is not an administrator; V(tls) an untrusted,
+    expired or mismatched certificate; V(unreachable) no response in time; V(server) an error or an invalid response.
 """
 
     HOST = r"""

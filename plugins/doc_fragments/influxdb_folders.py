@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of modules that work in the folders of an InfluxDB server."""
+"""Directory options of the modules that use InfluxDB's files."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   meta_dir:
-    description: Folder of the metastore (C(dir) in C([meta])).
+    description: Directory of the metastore (C(dir) in C([meta])).
     type: path
     default: /var/lib/influxdb/meta
   data_dir:
-    description: Folder of the data (C(dir) in C([data])).
+    description: Directory of the data (C(dir) in C([data])).
     type: path
     default: /var/lib/influxdb/data
   wal_dir:
-    description: Folder of the write-ahead log (C(wal-dir) in C([data])).
+    description: Directory of the write-ahead log (C(wal-dir) in C([data])).
     type: path
     default: /var/lib/influxdb/wal
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role influxdb to its own functions."""
+"""Exposes the functions of the role influxdb as a filter."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ DOCUMENTATION = r"""
 name: influxdb
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of an InfluxDB node
+short_description: Apply a function of the role influxdb
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb/node.py) to what the modules saw of a node.
-  - Made for the role P(dbfleet.upgrade.influxdb#role). The functions may change with any release.
+  - Applies a function from C(plugin_utils/_influxdb) to the facts of a node.
+  - Intended for the role P(dbfleet.upgrade.influxdb#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch

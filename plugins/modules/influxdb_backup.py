@@ -9,42 +9,38 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_backup
-short_description: Back up an InfluxDB server and prove that the backup is whole
+short_description: Back up an InfluxDB server and verify the backup
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd backup) on the node of a running server of a release from 0.10 to 1.x, and then opens everything that it wrote.
-  - A backup is proved when its metadata can be read and knows every database and shard that it should, every archive is whole to its last
-    byte, and no expected shard is missing. A file F(verified.json) with the digests of all files is then written, last of all.
-  - Where that file is and fits, nothing is done. What an interrupted run of this module left, which it knows by the file F(unfinished), is
-    removed and a new backup taken. Where a file has changed since the backup was proved, or O(dest) holds anything else, the module fails;
-    it never replaces a proved backup, nor one that was taken otherwise.
-  - Needs root. The user of the service needs no access to O(dest).
+  - Runs C(influxd backup) on the node of a running InfluxDB 0.10 to 1.x, then reads the whole backup.
+  - The metadata must list every expected database and shard, every archive must be complete, and no expected shard may be missing. The
+    module then writes F(verified.json) with the digests of all files.
+  - An existing verified backup is kept. An interrupted one, marked by the file F(unfinished), is replaced. The module fails if a
+    verified backup was modified or O(dest) holds anything else.
+  - Needs root. The service's user needs no access to O(dest).
 attributes:
   check_mode:
     support: full
-    description: Reads what is there and predicts whether a backup would be taken. Runs no program and writes nothing.
+    description: Reports whether a backup would be taken, without running influxd.
 options:
   kind:
     description:
-      - V(metadata) has the metastore only, that is databases, policies, users, grants and continuous queries. A step from 0.10 or 0.11
-        needs it.
-      - V(portable) has metastore and data in the form that 1.5 and later can read back into a running server. Only from 1.5. Note that
-        such a restore leaves out users, grants and continuous queries.
-      - V(legacy) has metastore and data of O(databases) in the form of all releases.
+      - V(metadata) backs up databases, retention policies, users, grants and continuous queries.
+      - V(portable) adds the data, in the format that 1.5 and later restore into a running server. It needs 1.5. Such a restore omits
+        users, grants and continuous queries.
+      - V(legacy) adds the data of O(databases), in the format of all versions.
       - V(none) does nothing.
-      - Shards in the formats b1 and bz1 are in no backup; 0.10 writes empty files for them, and the module fails.
+      - b1 and bz1 shards cannot be backed up. 0.10 writes empty files for them, and the module fails.
     type: str
     choices: [metadata, portable, legacy, none]
     required: true
   dest:
-    description:
-      - Folder of this backup alone. It is made with the permissions 0700 where it does not exist.
-      - Required unless O(kind=none).
+    description: A dedicated directory for this backup, created with mode 0700. Required unless O(kind=none).
     type: path
   program:
-    description: The influxd to run. It has to be of the release that runs, as 1.5 and later cannot ask an older server, nor the reverse.
+    description: Path of influxd. It must match the running version, because the backup protocol changed in 1.5.
     type: path
     default: /usr/bin/influxd
   host:
@@ -52,31 +48,27 @@ options:
     type: str
     default: 127.0.0.1:8088
   databases:
-    description:
-      - Databases that the metadata has to know.
-      - With O(kind=legacy), also those to back up.
+    description: Databases that the metadata must list. With O(kind=legacy), these are also the databases to back up.
     type: list
     elements: str
     default: []
   shards:
     description:
-      - The shards that the server shows and that the backup has to hold (V(metadata) has to know), as C(database), C(policy), C(id) and
-        C(expiry) of RV(dbfleet.upgrade.influxdb_info#module:shards). Further keys are ignored.
-      - Those of C(_internal) and those that have expired are passed over.
+      - The shards that the backup must contain, or list with O(kind=metadata). Uses C(database), C(policy), C(id) and C(expiry) of
+        RV(dbfleet.upgrade.influxdb_info#module:shards).
+      - Expired shards and those of C(_internal) are skipped.
     type: list
     elements: dict
     default: []
   data_dir:
-    description:
-      - Data folder of the server. The server makes shards ahead of time; one that has no folder there yet is in no backup, and is then no
-        failure. Without it, every one of O(shards) has to be there.
+    description: The server's data directory. If set, precreated shards that have no directory yet may be absent from the backup.
     type: path
   timeout:
-    description: Seconds for each run of influxd, after which it is ended.
+    description: Timeout in seconds for each run of influxd.
     type: int
     default: 3600
   verify_only:
-    description: Only open the backup in O(dest) and check it. Writes nothing, not even F(verified.json).
+    description: Only verify the backup in O(dest). Writes nothing, not even F(verified.json).
     type: bool
     default: false
 seealso:
@@ -85,7 +77,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Ask what the backup has to hold
+- name: Query the metadata that the backup must contain
   dbfleet.upgrade.influxdb_info:
     host: "{{ ansible_host }}"
     gather: [version, metadata, shards]
@@ -100,7 +92,7 @@ EXAMPLES = r"""
     databases: "{{ influxdb_seen.metadata.databases | map(attribute='name') | difference(['_internal']) }}"
     shards: "{{ influxdb_seen.shards }}"
 
-- name: See whether a backup of last year can still be read
+- name: Verify an existing backup
   dbfleet.upgrade.influxdb_backup:
     kind: portable
     dest: /srv/backup/2025
@@ -113,7 +105,7 @@ kind:
   returned: success
   type: str
 path:
-  description: Its folder.
+  description: Its directory.
   returned: success
   type: str
 files:
@@ -129,14 +121,12 @@ shards:
   returned: success
   type: int
 absent:
-  description: Numbers of the expected shards that have no folder yet, and are not in the backup.
+  description: Ids of the expected shards that have no directory yet and are not in the backup.
   returned: success
   type: list
   elements: int
 empty:
-  description:
-    - Numbers of the shards whose archive is whole and has no file in it. That is right for a shard all of whose points were deleted, and
-      wrong for one with points; compare it with a fingerprint.
+  description: Ids of the shards whose archive is valid but empty. That is only correct if all their points were deleted.
   returned: success
   type: list
   elements: int
@@ -145,11 +135,11 @@ taken_at:
   returned: success
   type: int
 verified:
-  description: Whether it has been proved. False with O(kind=none), and where check mode predicts a backup.
+  description: Whether it has been verified. False with O(kind=none), and if check mode predicts a backup.
   returned: success
   type: bool
 seconds:
-  description: How long it took.
+  description: Duration in seconds.
   returned: success
   type: float
 """

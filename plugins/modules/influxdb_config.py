@@ -11,24 +11,21 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_config
-short_description: Carry the configuration of InfluxDB onto the packaged one of a newer release
+short_description: Merge an InfluxDB configuration into that of a newer version
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Merges three texts. What the node's release reads in its configuration, and what differs from that release's own defaults, is
-    the user's; that is carried onto the packaged configuration of the new release, whose comments stay.
-  - What the node's release does not read has no say, and does not come to life in a release that reads it.
-  - Values are compared by meaning, so that V(1m) is V(1m0s) and V(25m) is V(26214400).
-  - Settings that have another place in the new release are moved, for example from C([cluster]) to C([coordinator]). Settings that
-    it no longer reads are left out. Both are reported, and so are defaults that change under settings which the file leaves to the
-    program.
-  - The folders of metadata, data and write-ahead log are always written down. So is what keeps a port closed, or an address as
-    narrow as it was, where a default of the new release or its packaged configuration would open it.
-  - The node's file is read as C(influxd) reads it, whatever the encoding of its comments. Comments are not carried. The file itself
-    is never changed.
-  - Values whose key contains secret, password, token or credential are shown as V(***) everywhere.
-  - The merge happens on the controller, which needs the Python library tomlkit.
+  - Copies the settings that differ from the installed version's defaults into the new version's packaged configuration. The node's file
+    is never changed, and its comments are not carried over.
+  - Settings that the installed version ignores are dropped, even if the new version would read them.
+  - Values are compared by meaning, so V(1m) equals V(1m0s) and V(25m) equals V(26214400).
+  - Renamed settings are moved, for example from C([cluster]) to C([coordinator]), and removed ones are dropped. Both are reported, as
+    are changed defaults.
+  - The meta, data and WAL directories are always written. So is any setting whose new default would open a port or widen a bind
+    address.
+  - Values whose key contains secret, password, token or credential are shown as V(***).
+  - The merge runs on the controller, which needs the Python library tomlkit.
 options:
   path:
     description: The configuration on the node.
@@ -36,33 +33,32 @@ options:
     default: /etc/influxdb/influxdb.conf
   program:
     description:
-      - The C(influxd) of the installed release on the node. It is asked for its defaults with C(influxd config), and has to read
-        O(path), otherwise the task fails.
-      - After the package of the new release was installed, the kept copy of the old program.
+      - Path of the old C(influxd) on the node. It provides the defaults, and must accept O(path).
+      - If the new package is already installed, use a copy of the old binary.
     type: str
     default: /usr/bin/influxd
   packaged:
-    description: The text of the configuration in the package of the new release.
+    description: The text of the configuration in the package of the new version.
     type: str
     required: true
   from_version:
-    description: The release of O(program), for example V(1.3.9).
+    description: The version of O(program), for example V(1.3.9).
     type: str
     required: true
   to_version:
-    description: The release of O(packaged), for example V(1.4.3). V(1.0.0) is the first one.
+    description: The version of O(packaged), V(1.0.0) or later.
     type: str
     required: true
   environment:
     description:
-      - The variables of the service. C(INFLUXDB_*) override the configuration, and some have another name in the new release.
-      - They stay where they are; what the new release would no longer find there is written into the merged configuration.
+      - The service's environment. If the new version no longer reads an C(INFLUXDB_*) variable because its setting was renamed, the
+        value is written into the merged configuration.
     type: dict
     default: {}
   dest:
     description:
-      - Where on the node the merged configuration is written, with mode 0600. M(dbfleet.upgrade.influxdb_rehearsal) tries it.
-      - Without it nothing is written.
+      - Path on the node for the merged file, which gets mode 0600. Without it, nothing is written.
+      - Test the file with M(dbfleet.upgrade.influxdb_rehearsal).
     type: str
   validate_with:
     description:
@@ -83,18 +79,18 @@ attributes:
   platform:
     support: full
     platforms: posix
-    description: Needs nothing on the node but Python, the program and the usual C(env).
+    description: The node needs only Python, C(influxd) and C(env).
 """
 
 EXAMPLES = r"""
-- name: See what an upgrade does to the configuration
+- name: Preview the configuration changes
   dbfleet.upgrade.influxdb_config:
     from_version: 1.3.9
     to_version: 1.4.3
     packaged: "{{ lookup('ansible.builtin.file', 'influxdb-1.4.3.conf') }}"
   register: config
 
-- name: Write it beside the staged package
+- name: Stage the merged configuration
   dbfleet.upgrade.influxdb_config:
     from_version: 1.3.9
     to_version: 1.4.3
@@ -132,7 +128,7 @@ carried:
   returned: success
   contains:
     key:
-      description: Where it stands, for example C([http] auth-enabled), or C([[udp]] 1:) with its key for the first table of an array.
+      description: The setting, such as C([http] auth-enabled). Keys in the first table of an array start like C([[udp]] 1:).
       type: str
     value:
       description: The value.
@@ -141,16 +137,16 @@ carried:
     - key: "[http] auth-enabled"
       value: true
 renamed:
-  description: The user's values that have another place in the merged configuration.
+  description: The user's values whose key or section changed.
   type: list
   elements: dict
   returned: success
   contains:
     from:
-      description: Where it stood.
+      description: The old section and key.
       type: str
     to:
-      description: Where it stands.
+      description: The new section and key.
       type: str
     value:
       description: The value; null for a section that became an array.
@@ -166,19 +162,19 @@ dropped:
   returned: success
   contains:
     key:
-      description: Where it stood.
+      description: The old section and key.
       type: str
     value:
       description: The value.
       type: raw
     release:
-      description: The first release that no longer reads it; null where the node's release does not read it yet, or none does.
+      description: The first version that no longer reads the setting. Null if the installed version does not read it yet, or none does.
       type: str
     reason:
-      description: Why it is dropped and what follows.
+      description: Why the setting is dropped, and the consequence.
       type: str
     default:
-      description: Whether nothing changes by it, because it was the default of the old release or already ignored.
+      description: Whether behavior is unchanged, because the value was the old default or already ignored.
       type: bool
   sample:
     - key: "[admin] enabled"
@@ -187,7 +183,7 @@ dropped:
       reason: the web administration interface is gone and its port (8083) stays closed
       default: true
 unchanged_defaults_that_change:
-  description: What the node's configuration leaves to the program, and the new release does in another way.
+  description: Unset settings whose default changes.
   type: list
   elements: dict
   returned: success
@@ -196,16 +192,16 @@ unchanged_defaults_that_change:
       description: The setting.
       type: str
     old:
-      description: What the old program does; null for a limit that it did not have.
+      description: The old default. Null for a limit that did not exist.
       type: raw
     new:
-      description: What the new release does.
+      description: The new default.
       type: raw
     release:
-      description: The release that changed it.
+      description: The version that changed it.
       type: str
     consequence:
-      description: What follows.
+      description: The effect of the change.
       type: str
   sample:
     - key: bind-address
@@ -215,7 +211,7 @@ unchanged_defaults_that_change:
       consequence: backups are possible from the node itself only
 findings:
   description:
-    - What an owner of the node should know, each with C(id), C(severity) (V(blocker), V(warning) or V(info)), C(message) and C(remedy).
+    - Findings, each with C(id), C(severity) (V(blocker), V(warning) or V(info)), C(message) and C(remedy).
     - The ids are C(config-backup-address), C(config-max-row-limit), C(series-limits), C(config-admin), C(config-dropped),
       C(config-unknown) and C(config-environment).
   type: list

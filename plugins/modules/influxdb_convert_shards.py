@@ -14,27 +14,25 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs influx_tsm on the data folder of an InfluxDB server whose shards are in the formats b1 and bz1. No release from 0.11 on reads
-    these.
-  - The former files are kept beside the data folder, in C(DATA_DIR.dbfleet-b1). They are hard links, which take neither time nor room for
-    copying, or copies where the file system has no links. They hold their room until they are removed.
-  - Refuses before anything is changed where there is too little room, or where points of a shard are in its log only, which influx_tsm does
-    not read. The old release empties the log when it starts.
-  - Proved by influx_tsm's own summary (as many points written as read, values that are no numbers left out), by a folder in the place of
-    every file, and by former files that were not touched. What it made is given the owner of the former file. When anything is
-    not as it should be, all shards are put back as they were.
-  - A conversion that was interrupted is put back and done again. What somebody else's interrupted conversion left (C(ID.tsm)) is finished
-    where its shard's file is gone, which influx_tsm removes last, and else moved to C(DATA_DIR.dbfleet-aside).
+  - Runs influx_tsm to convert b1 and bz1 shards, which 0.11 and later cannot read.
+  - The original files stay in C(DATA_DIR.dbfleet-b1) as hard links, or as copies if links are not possible. They use disk space until
+    you remove them.
+  - Fails without changes if disk space is short, or if a shard has points only in its WAL, which influx_tsm does not read. Restarting
+    the old version flushes the WAL.
+  - Verifies that every point except NaN and infinite values was written, that every shard was converted, and that the originals are
+    unmodified. Otherwise all shards are restored. Converted shards keep their owner.
+  - An interrupted conversion is undone and repeated. An C(ID.tsm) from a manual conversion is adopted if the original file is gone, and
+    otherwise moved to C(DATA_DIR.dbfleet-aside).
 attributes:
   check_mode:
-    description: Tells what would be converted or put back, after the same refusals.
+    description: Checks the preconditions and lists the shards that would be converted or restored.
     support: full
 options:
   state:
     description:
-      - V(converted) and V(restored) need a stopped server. A running one is known by O(meta_dir).
-      - V(rehearsed) converts a copy of the smallest shard of each format, while the server runs, to see whether the program does it. The
-        influx_tsm of 0.11, for example, fails at the first shard.
+      - V(converted) and V(restored) need a stopped server, which is checked through O(meta_dir).
+      - V(rehearsed) tests the converter on a copy of the smallest shard of each format while the server runs. The influx_tsm of 0.11
+        fails this test.
     type: str
     choices: [converted, restored, rehearsed]
     default: converted
@@ -43,7 +41,7 @@ options:
     type: path
     default: /usr/bin/influx_tsm
   scratch:
-    description: Folder for the copies of V(rehearsed), which is removed afterwards.
+    description: Directory for the copies of V(rehearsed), which is removed afterwards.
     type: path
     default: /var/lib/dbfleet/rehearsal
 extends_documentation_fragment:
@@ -51,7 +49,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: See whether the converter of the new release does its work
+- name: Test the new version's converter
   dbfleet.upgrade.influxdb_convert_shards:
     state: rehearsed
     program: /root/influxdb-1.4.3/usr/bin/influx_tsm
@@ -60,14 +58,14 @@ EXAMPLES = r"""
   dbfleet.upgrade.influxdb_convert_shards:
   register: conversion
 
-- name: Put the former files back
+- name: Restore the original files
   dbfleet.upgrade.influxdb_convert_shards:
     state: restored
 """
 
 RETURN = r"""
 shards:
-  description: The shards that were converted, put back or tried, as DATABASE/POLICY/ID.
+  description: The converted, restored or rehearsed shards, as DATABASE/POLICY/ID.
   returned: success
   type: list
   elements: str
@@ -77,20 +75,20 @@ points:
   returned: success
   type: int
 filtered:
-  description: The values that are no numbers (NaN, infinite) and that influx_tsm leaves out. No release answers with these.
+  description: Number of NaN and infinite values that influx_tsm dropped. No version returns such values.
   returned: success
   type: int
 bytes:
-  description: Size of the former files that are kept or were tried.
+  description: Size of the original files that were kept or rehearsed.
   returned: success
   type: int
 kept:
-  description: The folder of the former files.
+  description: The directory with the original files.
   returned: success
   type: str
   sample: /var/lib/influxdb/data.dbfleet-b1
 notes:
-  description: What became of the remains of earlier conversions; of V(restored), which shards stay in the format tsm1.
+  description: How leftovers of earlier conversions were handled. With V(restored), the shards that stay tsm1.
   returned: success
   type: list
   elements: str

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_fingerprint
-short_description: Record what the data of an InfluxDB server looks like, and compare it later
+short_description: Fingerprint the data of an InfluxDB server, or compare it with a fingerprint
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -20,8 +20,8 @@ description:
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
   - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Shard groups that their retention policy has removed in the meantime are left out of the comparison and counted in RV(expired_buckets).
-  - The module does not fail where it finds differences; it returns them, and the play decides.
-  - Works with releases from 0.10 to 1.x, so that a fingerprint of one can be compared with that of another. Only reads.
+  - The module does not fail if it finds differences; it returns them, and the play decides.
+  - Works with versions from 0.10 to 1.x, so that a fingerprint of one can be compared with that of another. Only reads.
   - Passwords, the numeric type of equal numbers, and the C(_internal) database are not compared.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
@@ -30,7 +30,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Read-only, so it runs normally in check mode.
 options:
   level:
     description:
@@ -71,10 +71,10 @@ options:
     type: str
     default: ""
   baseline:
-    description: The RV(fingerprint) of a former call, unchanged.
+    description: The unmodified RV(fingerprint) of an earlier call.
     type: dict
   databases:
-    description: The databases to look at. Without them, all. With O(baseline), those that it has.
+    description: The databases to include, all by default. With O(baseline), its databases are used.
     type: list
     elements: str
   compare_metadata:
@@ -85,8 +85,8 @@ options:
     default: true
   samples:
     description:
-      - Of how many series the first values are compared too, not only counted. They are evenly chosen out of all times and measurements.
-      - With O(baseline), those that it has.
+      - Number of series whose first values are compared as well as counted, spread evenly over times and measurements.
+      - With O(baseline), its samples are used.
     type: int
     default: 0
   max_differences:
@@ -120,12 +120,12 @@ EXAMPLES = r"""
 
 RETURN = r"""
 fingerprint:
-  description: What was found, to be kept as JSON and given back as O(baseline).
+  description: The fingerprint. Store it as JSON and pass it as O(baseline).
   returned: success
   type: dict
   contains:
     schema:
-      description: Version of this form.
+      description: Format version.
       type: int
       sample: 1
     level:
@@ -222,11 +222,11 @@ expired_values:
   returned: success
   type: int
 seconds:
-  description: How long it took.
+  description: Duration in seconds.
   returned: success
   type: float
 reason:
-  description: Why the server could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
+  description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
   type: str
 """

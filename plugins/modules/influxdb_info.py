@@ -14,8 +14,8 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks an InfluxDB server of a release from 0.10 to 1.x over HTTP. Only reads.
-  - Passwords and their hashes are not shown by the server, and so not by this module.
+  - Queries an InfluxDB 0.10 to 1.x server over HTTP.
+  - The API does not expose passwords or their hashes.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.influxdb.host
@@ -23,11 +23,10 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Read-only, so it runs normally in check mode.
 options:
   gather:
-    description:
-      - What to ask for. The version is always returned, and needs no credentials; the others need an administrator's.
+    description: The information to return. The version is always included. Everything else needs an administrator.
     type: list
     elements: str
     choices: [version, metadata, shards, measurements]
@@ -35,13 +34,13 @@ options:
 """
 
 EXAMPLES = r"""
-- name: See which release answers
+- name: Query the version
   dbfleet.upgrade.influxdb_info:
     host: "{{ ansible_host }}"
     gather: [version]
   delegate_to: localhost
 
-- name: Read databases, users and shards over HTTPS with an authority of our own
+- name: Query databases, users and shards over HTTPS with a private CA
   dbfleet.upgrade.influxdb_info:
     host: "{{ inventory_hostname }}"
     ssl: true
@@ -55,29 +54,29 @@ EXAMPLES = r"""
 
 RETURN = r"""
 version:
-  description: Release, from the header of C(/ping).
+  description: Version, from the header of C(/ping).
   returned: success
   type: str
   sample: 1.4.3
 version_tuple:
-  description: The release as a list of three numbers, for comparisons; empty where it does not begin with a number.
+  description: The version as a list of three numbers, for comparisons; empty if it does not begin with a number.
   returned: success
   type: list
   elements: int
   sample: [1, 4, 3]
 build:
-  description: Kind of build, from the header of C(/ping); null before 1.4, which does not say.
+  description: Build type, from the header of C(/ping). Null before 1.4.
   returned: success
   type: str
   sample: OSS
 auth_enabled:
-  description: Whether the server refuses a question without credentials.
+  description: Whether the server requires authentication.
   returned: success
   type: bool
 authenticated:
   description:
-    - Whether the server accepts the credentials as an administrator's. Null where it asks for none.
-    - With metadata or shards in O(gather), refused credentials are a failure.
+    - Whether the credentials are an administrator's. Null if authentication is disabled.
+    - If O(gather) includes metadata or shards, rejected credentials fail the task.
   returned: success
   type: bool
 metadata:
@@ -86,7 +85,7 @@ metadata:
   type: dict
   contains:
     databases:
-      description: The databases, C(_internal) among them.
+      description: The databases, including C(_internal).
       type: list
       elements: dict
       contains:
@@ -96,8 +95,7 @@ metadata:
         retention_policies:
           description:
             - Name, duration, shard_group_duration, replica_n and whether it is the default.
-            - Durations are as the server writes them, C(0s) being for ever. Releases before 0.12 do not show shard_group_duration, which
-              is then null.
+            - Durations are in the server's format, and C(0s) is infinite. shard_group_duration is null before 0.12.
             - InfluxDB 1.12 and later also report future_write_limit and past_write_limit.
           type: list
           elements: dict
@@ -137,7 +135,7 @@ shards:
   elements: dict
   contains:
     id:
-      description: Number of the shard.
+      description: Shard id.
       type: int
     database:
       description: Its database.
@@ -146,13 +144,13 @@ shards:
       description: Its retention policy.
       type: str
     group:
-      description: Number of the shard group.
+      description: Shard group id.
       type: int
     start:
-      description: First time, RFC3339.
+      description: Start time, RFC3339.
       type: str
     end:
-      description: First time after it, RFC3339.
+      description: End time (exclusive), RFC3339.
       type: str
     expiry:
       description: When its retention policy removes it, RFC3339; null for never.
@@ -161,7 +159,7 @@ shards:
       description: Nodes that hold it; empty in single servers from 0.12.
       type: str
 reason:
-  description: Why the server could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
+  description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
   type: str
 """

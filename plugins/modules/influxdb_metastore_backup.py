@@ -9,44 +9,39 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_metastore_backup
-short_description: Back up the metastore of InfluxDB 0.10 or 0.11 and prove that nothing is missing
+short_description: Back up and verify the metastore of InfluxDB 0.10 or 0.11
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd backup) of the installed release on the node, against the running server, into a new folder below O(dest) for each
-    attempt.
-  - The backup is proved when it can be read to its last byte; when it holds every database, policy, user, grant, continuous query and
-    subscription of O(expect) and no other; when it knows every shard of O(shards) and every shard that lies on disk; and when F(raft.db),
-    the metastore of 0.10 and 0.11, is the same before and after. A restored backup that lacks a shard does worse than lose it, as the new
-    release gives its number to another.
-  - Where F(raft.db) changed meanwhile, the backup is taken again. A backup that could not be proved is removed. A file F(verified.json)
-    in O(dest) names the one that was.
-  - Shards on disk are looked for in O(data_dir), and in O(wal_dir) where that exists. Those of C(_internal) are passed over.
-  - A proved backup is used again as long as F(raft.db) is still the same. It then holds everything, whenever it was taken.
-  - Needs root. The user of the service needs no access to O(dest).
+  - Runs C(influxd backup) against the running server. Each attempt gets a new directory below O(dest).
+  - The backup must be fully readable, match O(expect) exactly, and list every shard in O(shards), O(data_dir) and O(wal_dir), except
+    those of C(_internal). If a shard were missing, the new version would reuse its id for other data.
+  - If F(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and F(verified.json) in O(dest)
+    names the verified one.
+  - A verified backup is reused while F(raft.db) is unchanged.
+  - Needs root. The service's user needs no access to O(dest).
 attributes:
   check_mode:
     support: full
-    description: Reads what is there and predicts whether a backup would be taken. Runs no program and writes nothing.
+    description: Reports whether a backup would be taken, without running influxd.
 options:
   dest:
-    description: Folder for the backups, made with the permissions 0700 where it does not exist.
+    description: Directory for the backups, created with mode 0700.
     type: path
     required: true
   expect:
-    description: What the server shows, as RV(dbfleet.upgrade.influxdb_info#module:metadata), of just before.
+    description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata).
     type: dict
     required: true
   shards:
     description:
-      - The shards that the server shows, as RV(dbfleet.upgrade.influxdb_info#module:shards), of just before.
-      - Those of C(_internal) and those that have expired are passed over, as the server removes them at any time.
+      - The server's current RV(dbfleet.upgrade.influxdb_info#module:shards). Expired shards and those of C(_internal) are skipped.
     type: list
     elements: dict
     required: true
   program:
-    description: The influxd to run, of the release that runs.
+    description: Path of the running version's influxd.
     type: path
     default: /usr/bin/influxd
   host:
@@ -54,11 +49,11 @@ options:
     type: str
     default: 127.0.0.1:8088
   attempts:
-    description: How many backups to take at most.
+    description: Maximum number of attempts.
     type: int
     default: 3
   timeout:
-    description: Seconds for each run of influxd, after which it is ended.
+    description: Timeout in seconds for each run of influxd.
     type: int
     default: 300
 extends_documentation_fragment:
@@ -69,7 +64,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Ask what the backup has to hold
+- name: Query the metadata that the backup must contain
   dbfleet.upgrade.influxdb_info:
     host: "{{ ansible_host }}"
     gather: [version, metadata, shards]
@@ -86,7 +81,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: The proved backup; null where check mode predicts one, as is all that follows but for attempts.
+  description: Path of the verified backup. If check mode skips the backup, this and its other details are null.
   returned: success
   type: str
   sample: /var/lib/dbfleet/backup/influxdb-0.11.1-1.4.3/metastore/attempt-1/meta.00
@@ -95,7 +90,7 @@ sha256:
   returned: success
   type: str
 raft_sha256:
-  description: The SHA-256 of F(raft.db) before and after. As long as F(raft.db) has it, the backup holds everything.
+  description: SHA-256 of F(raft.db) at the time of the backup. The backup is current while this is unchanged.
   returned: success
   type: str
 taken_at:
@@ -103,22 +98,22 @@ taken_at:
   returned: success
   type: int
 attempts:
-  description: How many backups were taken for it; 0 where check mode predicts one.
+  description: Number of attempts. 0 if check mode skips the backup.
   returned: success
   type: int
 counts:
-  description: How much of each it holds, C(_internal) included.
+  description: Number of objects of each type, including C(_internal).
   returned: success
   type: dict
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
 differences:
-  description: What the backup lacks, has too much or has otherwise than the server shows, as sentences.
-  returned: failure, where the backup is not the metadata of this server
+  description: The differences between the backup and the server.
+  returned: failure, if the backup is not the metadata of this server
   type: list
   elements: str
 on_disk:
-  description: The databases with their policies, as the names of folders tell.
-  returned: failure, where there is no F(raft.db)
+  description: The databases and retention policies that have directories on disk.
+  returned: failure, if there is no F(raft.db)
   type: dict
   sample: {metrics: [default, one_week]}
 """

@@ -9,23 +9,22 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_metastore_info
-short_description: Show what the metastore of InfluxDB holds, from a file
+short_description: Read an InfluxDB metastore file
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads a backup of the metastore of a release from 0.10 to 1.x, or the F(meta.db) of 0.12 and later. No server is asked.
-  - The file is read to its last byte. One that is cut off or damaged, or that holds what no server writes (two shards of one number, for
-    example), is a failure. A changed letter in a name is nothing that can be seen here; for a backup, see
-    M(dbfleet.upgrade.influxdb_metastore_backup).
-  - Hashes of passwords are not returned.
+  - Reads a metastore backup of InfluxDB 0.10 to 1.x, or the F(meta.db) of 0.12 and later, without a server.
+  - Fails if the file is truncated, damaged or inconsistent, for example with duplicate shard ids. A changed character in a name is not
+    detected; M(dbfleet.upgrade.influxdb_metastore_backup) compares a backup with the server.
+  - Password hashes are not returned.
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Read-only, so it runs normally in check mode.
 options:
   path:
-    description: The file. It is taken for a F(meta.db) if its name begins like that, and for a backup F(meta.NN) otherwise.
+    description: Path of the file. Unless its name starts with F(meta.db), it is read as a backup.
     type: path
     required: true
 seealso:
@@ -34,19 +33,19 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: See what a backup holds
+- name: Read a backup
   dbfleet.upgrade.influxdb_metastore_info:
     path: /var/lib/dbfleet/backup/influxdb-0.11.1-1.4.3/metastore/attempt-1/meta.00
   register: influxdb_metastore
 
-- name: Name the users without a password
+- name: List the users without a password
   ansible.builtin.debug:
     msg: "{{ influxdb_metastore.users | rejectattr('has_password') | map(attribute='name') }}"
 """
 
 RETURN = r"""
 databases:
-  description: The databases by name, C(_internal) among them.
+  description: The databases by name, including C(_internal).
   returned: success
   type: list
   elements: dict
@@ -66,7 +65,7 @@ databases:
           description: Name of the policy.
           type: str
         duration_ns:
-          description: How long data is kept, in nanoseconds; 0 for ever.
+          description: Retention in nanoseconds. 0 is infinite.
           type: int
         shard_group_duration_ns:
           description: Span of a shard group in nanoseconds.
@@ -75,27 +74,27 @@ databases:
           description: Number of replicas.
           type: int
         shard_groups:
-          description: The shard groups by number.
+          description: The shard groups, sorted by id.
           type: list
           elements: dict
           contains:
             id:
-              description: Its number.
+              description: Shard group id.
               type: int
             start_ns:
-              description: First time, in nanoseconds since 1970.
+              description: Start time, in nanoseconds since 1970.
               type: int
             end_ns:
-              description: First time after it, in nanoseconds since 1970.
+              description: End time (exclusive), in nanoseconds since 1970.
               type: int
             deleted_ns:
-              description: When it was deleted, in nanoseconds since 1970; null if it was not. Its files may lie on disk for a while.
+              description: Deletion time in nanoseconds since 1970, or null. The files may remain on disk for a while.
               type: int
             truncated_ns:
-              description: When it was cut off to change a cluster, in nanoseconds since 1970; null if it was not.
+              description: Truncation time in nanoseconds since 1970, or null.
               type: int
             shards:
-              description: Numbers of its shards.
+              description: Shard ids.
               type: list
               elements: int
         subscriptions:
@@ -120,40 +119,40 @@ users:
       description: Whether the user has all privileges on the server.
       type: bool
     has_password:
-      description: Whether there is a hash of a password.
+      description: Whether the user has a password hash.
       type: bool
     grants:
       description: Privilege on each database, in the words of C(SHOW GRANTS).
       type: dict
       sample: {metrics: READ}
 max_shard_id:
-  description: The highest number that a shard was given so far. The next one gets the number after it.
+  description: The highest shard id assigned so far.
   returned: success
   type: int
 max_shard_group_id:
-  description: The highest number that a shard group was given so far.
+  description: The highest shard group id assigned so far.
   returned: success
   type: int
 cluster_id:
-  description: Number that a metastore gets when it is made and keeps for ever.
+  description: The permanent id of the metastore.
   returned: success
   type: int
 index:
-  description: Number of the last change. It only grows.
+  description: Sequence number of the last change.
   returned: success
   type: int
 data_nodes:
-  description: Number (C(id)) and addresses (C(host), C(tcp_host)) of the nodes with data. 0.10 and 0.11 name themselves here.
+  description: C(id), C(host) and C(tcp_host) of the data nodes. 0.10 and 0.11 list themselves.
   returned: success
   type: list
   elements: dict
 meta_nodes:
-  description: The same of the nodes with metadata.
+  description: C(id), C(host) and C(tcp_host) of the meta nodes.
   returned: success
   type: list
   elements: dict
 node:
-  description: The F(node.json) in a backup. Null for a F(meta.db), and for a server that has none, which is so from 0.12.
+  description: The F(node.json) in a backup. Null for F(meta.db), and for backups of 0.12 and later.
   returned: success
   type: dict
   sample: {ID: 1}
@@ -162,7 +161,7 @@ metadata:
   returned: success
   type: dict
 counts:
-  description: How much there is of each. Shards of deleted groups are not counted.
+  description: Number of objects of each type, without deleted shards.
   returned: success
   type: dict
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}

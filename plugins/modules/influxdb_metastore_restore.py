@@ -9,25 +9,25 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_metastore_restore
-short_description: Restore the metastore of InfluxDB 0.10 or 0.11 for a newer release
+short_description: Restore the metastore of InfluxDB 0.10 or 0.11 for a newer version
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd restore -metadir) of the new release, 0.12 or later, while no server runs. That makes F(meta.db) out of a backup and
-    removes F(raft.db), with which newer releases refuse to start.
-  - Nothing is changed where influxd runs on O(meta_dir), where the backup is not the proved one, where F(raft.db) has changed since the
-    backup was taken, or where there is a F(meta.db) of other origin.
-  - The former folder is copied to O(keep) before. When influxd has ended, F(meta.db) is read and has to hold what the backup holds,
-    passwords included. Then the whole folder is given to O(owner) and O(group).
-  - Where anything of this fails, the former folder is put back with its owners, permissions and times. Where the module itself was killed
-    in the middle, the next run puts it back before it begins anew.
-  - Where the metastore was restored from this backup before, nothing is done, even if the new release has changed it since.
+  - Runs C(influxd restore -metadir) of 0.12 or later while the server is stopped. This creates F(meta.db) and removes F(raft.db), which
+    prevents newer versions from starting.
+  - Fails without changes if influxd uses O(meta_dir), the backup's checksum differs, F(raft.db) changed after the backup, or a
+    F(meta.db) of other origin exists.
+  - Copies the directory to O(keep) first. Afterwards it verifies F(meta.db) against the backup, including passwords, and applies
+    O(owner) and O(group).
+  - On failure, the original directory is put back with its owners, modes and times. If the module is killed, the next run does that
+    first.
+  - Does nothing if this backup was already restored, even if the server has changed the metastore since.
   - Needs root.
 attributes:
   check_mode:
     support: full
-    description: Looks for every reason not to begin, and says whether it would restore. Runs no program and writes nothing.
+    description: Checks the preconditions and reports whether it would restore, without running influxd.
 options:
   backup:
     description: Path of the backup, as RV(dbfleet.upgrade.influxdb_metastore_backup#module:path).
@@ -43,28 +43,28 @@ options:
     required: true
   keep:
     description:
-      - Folder for the copy of the former meta folder, on any file system, made with the permissions 0700. Nothing in it is ever replaced; a
-        restore of another state of the folder needs another one.
+      - Directory for the copy of the original meta directory, on any file system, created with mode 0700.
+      - The copy is never replaced, so a restore from another state needs another directory.
     type: path
     required: true
   owner:
-    description: User of the service, by name or number. Everything in O(meta_dir) is given to this user.
+    description: Name or id of the service's user, who becomes the owner of everything in O(meta_dir).
     type: str
     required: true
   group:
-    description: Group of the service, by name or number.
+    description: Name or id of the service's group.
     type: str
     required: true
   meta_dir:
-    description: Folder of the metastore (C(dir) in C([meta])). Its permissions stay as they are.
+    description: Directory of the metastore (C(dir) in C([meta])). Its permissions stay as they are.
     type: path
     default: /var/lib/influxdb/meta
   program:
-    description: The influxd to run, of the new release.
+    description: Path of the new version's influxd.
     type: path
     default: /usr/bin/influxd
   timeout:
-    description: Seconds for influxd, after which it is ended and the former folder put back.
+    description: Timeout in seconds for influxd. After it, the original directory is put back.
     type: int
     default: 300
 notes:
@@ -74,7 +74,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Restore the metastore for the new release, which is installed and not started yet
+- name: Restore the metastore for the new version, which is installed and not started yet
   dbfleet.upgrade.influxdb_metastore_restore:
     backup: "{{ influxdb_metastore.path }}"
     sha256: "{{ influxdb_metastore.sha256 }}"
@@ -91,24 +91,24 @@ path:
   type: str
   sample: /var/lib/influxdb/meta/meta.db
 sha256:
-  description: Its SHA-256, in hexadecimal; null where check mode predicts a restore. influxd does not always write the same.
+  description: SHA-256 of F(meta.db), which can differ between restores of one backup. Null if check mode skips the restore.
   returned: success
   type: str
 kept:
-  description: Where the copy of the former folder is.
+  description: Path of the copy of the original directory.
   returned: success
   type: str
 counts:
-  description: How much of each the backup holds, C(_internal) included.
+  description: Number of objects of each type in the backup, including C(_internal).
   returned: success
   type: dict
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
 restored_at:
-  description: When it was restored, in seconds since 1970; null where check mode predicts a restore.
+  description: When it was restored, in seconds since 1970; null if check mode predicts a restore.
   returned: success
   type: int
 seconds:
-  description: How long it took.
+  description: Duration in seconds.
   returned: success
   type: float
 """

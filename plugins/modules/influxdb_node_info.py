@@ -9,21 +9,20 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_node_info
-short_description: Look at a node with InfluxDB, its service and its data in one call
+short_description: Inspect an InfluxDB node, its service and its data in one call
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Tells of a node with InfluxDB 0.10 to 1.x what M(dbfleet.upgrade.node_info) tells, and of the server's folders what
-    M(dbfleet.upgrade.influxdb_shard_info) tells. Every call costs as much time as everything that these two do in it.
-  - Reads only, and does not ask the server. Needs root.
+  - Combines M(dbfleet.upgrade.node_info) and M(dbfleet.upgrade.influxdb_shard_info) for InfluxDB 0.10 to 1.x, which saves a module run.
+  - Does not query the server. Needs root.
 options:
   package:
     description: Name of the package.
     type: str
     default: influxdb
   program:
-    description: Base name of the executable that serves.
+    description: Base name of the server's binary.
     type: str
     default: influxd
   service:
@@ -36,11 +35,11 @@ options:
     elements: path
     default: []
   state_dir:
-    description: The state folder.
+    description: The state directory.
     type: path
     default: /var/lib/dbfleet
   wait:
-    description: Seconds to wait for the end of a change that M(dbfleet.upgrade.node_swap) is making on the node.
+    description: Seconds to wait for a running M(dbfleet.upgrade.node_swap) to finish.
     type: int
     default: 0
 attributes:
@@ -59,13 +58,13 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Look at the node
+- name: Inspect the node
   dbfleet.upgrade.influxdb_node_info:
     files: [/etc/influxdb/influxdb.conf]
   become: true
   register: look
 
-- name: Say what it holds
+- name: Show the result
   ansible.builtin.debug:
     msg: "{{ look.node.package.upstream }} with {{ look.folders.shards | length }} shards"
 """
@@ -81,9 +80,9 @@ files:
   returned: always
 folders:
   description:
-    - Everything that M(dbfleet.upgrade.influxdb_shard_info) returns of O(meta_dir), O(data_dir) and O(wal_dir). Their owner should be
-      the user of the service, and its process the one that has the files open.
-    - Empty where they cannot be read. That module says why.
+    - The result of M(dbfleet.upgrade.influxdb_shard_info) for O(meta_dir), O(data_dir) and O(wal_dir), with the service's user and
+      process.
+    - Empty if the directories cannot be read. Run that module to get the error.
   type: dict
   returned: always
 """

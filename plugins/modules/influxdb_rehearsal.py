@@ -9,20 +9,19 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_rehearsal
-short_description: See whether an influxd would start with a configuration
+short_description: Test whether influxd starts with a configuration
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Starts an influxd of a release from 0.12 on as its service would, with the same configuration, user and environment, but on empty
-    folders and free ports of the loopback address, and ends it as soon as it is up. The server that runs is not touched.
-  - Finds what reading a configuration does not show, such as a C(types.db) or a certificate that is gone, or a file that the user of the
-    service may not read.
-  - It does not fail where the server does not start; it says why, and the play decides.
+  - Starts influxd 0.12 or later with the service's configuration, user and environment, on empty directories and free loopback ports,
+    then stops it. The running server is not affected.
+  - Detects errors that parsing misses, such as a missing C(types.db) or a certificate that the service's user cannot read.
+  - A failed start does not fail the task. Check RV(starts).
 attributes:
   check_mode:
     support: full
-    description: Leaves nothing behind, so that check mode makes no difference.
+    description: Also runs in check mode, and leaves nothing behind.
 options:
   program:
     description: The influxd to start.
@@ -30,14 +29,15 @@ options:
     default: /usr/bin/influxd
   package:
     description:
-      - A package file on the node, whose O(program) is started in place of the installed one. It is unpacked beside the file, and removed.
+      - A package file on the node. It is temporarily unpacked beside the file, and its O(program) is started instead of the installed
+        one.
     type: path
   config:
-    description: The configuration, read in its place by the service's user.
+    description: Path of the configuration, which the service's user must be able to read.
     type: path
     default: /etc/influxdb/influxdb.conf
   staged_config:
-    description: A file that only root can read, and that is to replace O(config).
+    description: A configuration to use instead of O(config). It may be readable only by root.
     type: path
   service:
     description: Name of the service, whose unit may set variables.
@@ -53,24 +53,24 @@ options:
     elements: path
     default: []
   timeout:
-    description: Seconds within which the server has to be up.
+    description: Timeout in seconds for the start.
     type: int
     default: 60
 """
 
 EXAMPLES = r"""
-- name: See whether the server would start again
+- name: Check that the server can restart
   dbfleet.upgrade.influxdb_rehearsal:
     environment_files: [/etc/default/influxdb]
   become: true
   register: rehearsal
 
-- name: Say why not
+- name: Report the startup error
   ansible.builtin.fail:
     msg: "{{ rehearsal.problem }}"
   when: not rehearsal.starts
 
-- name: See whether the new release starts with the merged configuration
+- name: Test the new version with the merged configuration
   dbfleet.upgrade.influxdb_rehearsal:
     package: /var/lib/dbfleet/stage/influxdb_1.4.3-1_amd64.deb
     staged_config: /var/lib/dbfleet/stage/influxdb.conf
@@ -79,22 +79,22 @@ EXAMPLES = r"""
 
 RETURN = r"""
 starts:
-  description: Whether the server came up.
+  description: Whether the server started.
   returned: success
   type: bool
   sample: true
 problem:
-  description: The line of its log that says why not, empty where it did.
+  description: The log line with the startup error, or empty.
   returned: success
   type: str
   sample: ""
 deprecated:
-  description: The first line of its log that calls a setting deprecated, empty where none does.
+  description: The first log line about a deprecated setting, or empty.
   returned: success
   type: str
   sample: ""
 seconds:
-  description: How long it took.
+  description: Duration in seconds.
   returned: success
   type: float
   sample: 0.21

@@ -9,51 +9,50 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_shard_info
-short_description: Show what lies in the folders of an InfluxDB server
+short_description: List the shards in the directories of an InfluxDB server
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Walks once through the folders of an InfluxDB server of a release from 0.10 to 1.x, on the node itself, and returns its shards with
-    formats and sizes, who owns the files, and the free space.
-  - The server may be running or not, and is not asked. Files that it removes during the walk are passed over.
-  - Only reads. Needs root, or the user of the service.
+  - Scans the directories of InfluxDB 0.10 to 1.x on the node, and returns shard formats and sizes, file ownership and free disk space.
+  - The server may be running or stopped. Files that it removes during the scan are skipped.
+  - Needs root or the service's user.
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Read-only, so it runs normally in check mode.
 options:
   state_dir:
-    description: Folder for copies and backups, of which only the free space is looked at. It need not exist.
+    description: Backup directory whose free disk space is reported. It need not exist.
     type: path
     default: /var/lib/dbfleet
   user:
-    description: User that everything in the three folders should belong to. Without it, and without O(group), owners are not compared.
+    description: Expected owner of all files. Without this option and O(group), ownership is not checked.
     type: str
   group:
-    description: Group that everything in the three folders should belong to. Without it, groups are not compared.
+    description: Expected group of all files. By default, groups are not checked.
     type: str
   process:
-    description: Number of the server's process, to compare the files that it has open with what lies in the folders.
+    description: PID of the server, to compare its open files with the directories.
     type: int
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_folders
 """
 
 EXAMPLES = r"""
-- name: Look for shards that newer releases cannot read
+- name: Look for shards that newer versions cannot read
   dbfleet.upgrade.influxdb_shard_info:
     user: influxdb
   register: influxdb_shards
 
-- name: Stop where there are any
+- name: Fail if there are any
   ansible.builtin.assert:
     that: influxdb_shards.b1 | length == 0
 """
 
 RETURN = r"""
 shards:
-  description: The shards by number, those of C(_internal) among them.
+  description: The shards, sorted by id, including those of C(_internal).
   returned: success
   type: list
   elements: dict
@@ -65,21 +64,21 @@ shards:
       description: Its retention policy.
       type: str
     id:
-      description: Its number.
+      description: Shard id.
       type: int
     path:
-      description: Its folder, or in the formats b1 and bz1 its file.
+      description: Its directory, or in the formats b1 and bz1 its file.
       type: str
     format:
       description:
-        - V(tsm1), a folder; V(wal_only), a folder of the format tsm1 without a single tsm file, whose data is in the write-ahead log.
-        - V(b1) and V(bz1), a file in a format that releases from 0.11 cannot read; V(unknown), a file in none of these.
+        - V(tsm1) is a directory. V(wal_only) is a tsm1 directory whose data is all in the WAL.
+        - V(b1) and V(bz1) are files that 0.11 and later cannot read. V(unknown) is any other file.
       type: str
     index:
-      description: V(tsi1) where the index lies in a folder beside the data, V(inmem) where it does not, null for files.
+      description: V(tsi1) if the shard has an index directory, otherwise V(inmem). Null for shards that are files.
       type: str
     bytes:
-      description: Size in the data folder.
+      description: Size in the data directory.
       type: int
     wal_bytes:
       description: Size in the write-ahead log.
@@ -105,7 +104,7 @@ compacted:
   type: list
   elements: str
 others:
-  description: Paths of what lies where shards belong and is none, such as the C(NUMBER.tsm) that an interrupted influx_tsm leaves.
+  description: Other paths at the level of shards, such as the C(ID.tsm) of an interrupted influx_tsm.
   returned: success
   type: list
   elements: str
@@ -115,10 +114,10 @@ metastore:
   type: dict
   contains:
     raft:
-      description: Whether C(raft.db) is there, in which releases before 0.12 keep the metadata.
+      description: Whether C(raft.db), the metastore before 0.12, exists.
       type: bool
     meta:
-      description: Whether C(meta.db) is there, in which later ones do.
+      description: Whether C(meta.db), the metastore from 0.12, exists.
       type: bool
     peers:
       description: The members of a cluster of 0.10 or 0.11 as C(peers.json) lists them. Empty without that file, null if it cannot be read.
@@ -137,50 +136,48 @@ meta_bytes:
   returned: success
   type: int
 owners:
-  description: Who owns each of the folders V(meta), V(data) and V(wal).
+  description: Who owns each of the directories V(meta), V(data) and V(wal).
   returned: success
   type: dict
   contains:
     path:
-      description: The folder.
+      description: The directory.
       type: str
     exists:
-      description: Whether it exists. What follows is null where it does not, and foreign is 0.
+      description: Whether the directory exists. If not, C(foreign) is 0 and the other details are null.
       type: bool
     user:
-      description: Its owner, as a number where there is no name.
+      description: Its owner, as a number if there is no name.
       type: str
     group:
-      description: Its group, as a number where there is no name.
+      description: Its group, as a number if there is no name.
       type: str
     mode:
       description: Its permissions.
       type: str
       sample: "0755"
     foreign:
-      description: How many files and folders do not belong to O(user) and O(group); null if neither is given.
+      description: How many files and directories do not belong to O(user) and O(group); null if neither is given.
       type: int
     first_foreign:
       description: One of them, null if there is none.
       type: str
 misread:
-  description:
-    - What a release before 1.5 made in the WAL folder because it took the series file of a newer one, C(DATABASE/_series) in the data
-      folder, for shards. It hides real ones then.
+  description: WAL directories that a version before 1.5 created by mistaking C(DATABASE/_series) for shards, which hides real shards.
   returned: success
   type: list
   elements: str
   sample: []
 elsewhere:
   description:
-    - Folders of shards that O(process) has open, and that a restart would not find. They were removed or moved away, something was mounted
-      over them, or the configuration has named other folders since the start. Empty without O(process).
+    - Shard directories that O(process) has open but a restart would not find, because they were removed, moved, mounted over or are no
+      longer configured. Empty without O(process).
   returned: success
   type: list
   elements: str
   sample: []
 disk:
-  description: Free and total bytes, and the number of the device, for each of the three folders and for O(state_dir), by path.
+  description: Free and total bytes, and the number of the device, for each of the three directories and for O(state_dir), by path.
   returned: success
   type: dict
   sample: {/var/lib/influxdb/data: {free: 1000000000, total: 2000000000, device: 2049}}

@@ -9,22 +9,21 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_writers_info
-short_description: See who writes to InfluxDB servers
+short_description: List the clients that write to InfluxDB servers
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Watches one server of InfluxDB 1.3 or later, or all data nodes of a cluster, for some seconds, and tells which clients wrote meanwhile.
-    Only reads.
-  - With the answers of two sides you know whether all clients of a server write to another one, too, without a look at the clients.
-  - Clients behind one proxy have one address. One that writes less often than O(seconds) may not be seen.
+  - Watches a server of InfluxDB 1.3 or later, or all data nodes of a cluster, and reports the clients that wrote in that time.
+  - Compare the results of two servers to check that every client writes to both.
+  - Clients behind one proxy share an address. A client that writes less often than every O(seconds) may be missed.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Read-only, so it runs normally in check mode.
 options:
   data_nodes:
     description: The address of the server, or of every data node of the cluster. All are watched at the same time.
@@ -40,13 +39,13 @@ options:
         description: Port of its HTTP API; O(port) if not given.
         type: int
   seconds:
-    description: For how long to watch.
+    description: Seconds to watch.
     type: int
     default: 10
 """
 
 EXAMPLES = r"""
-- name: See who writes to a server
+- name: List the writers of a server
   dbfleet.upgrade.influxdb_writers_info:
     data_nodes:
       - host: "{{ ansible_host }}"
@@ -65,19 +64,17 @@ writers:
   elements: dict
   contains:
     address:
-      description: Where the client is.
+      description: The client's address.
       type: str
     user:
-      description: As whom it wrote; null without a name.
+      description: The user name, or null.
       type: str
     writes:
       description: Number of its requests.
       type: int
   sample: [{address: 10.0.0.7, user: telegraf, writes: 3}]
 inputs:
-  description: >-
-    Number of points that came by other protocols, by the service that takes them (C(collectd), C(graphite), C(opentsdb), C(udp)). A service
-    that is off is not there.
+  description: Number of points by input service (C(collectd), C(graphite), C(opentsdb), C(udp)). Disabled services are omitted.
   returned: success
   type: dict
   sample: {udp: 120}
@@ -90,7 +87,7 @@ total_points:
   returned: success
   type: int
 reason:
-  description: Why a server could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
+  description: Why a request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
   type: str
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks an InfluxDB 0.10-1.x server over HTTP; every failure becomes a FleetError that says why in its fact ``reason``."""
+"""HTTP client for InfluxDB 0.10 to 1.x. Every failure is a FleetError with a ``reason``."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -45,8 +45,8 @@ ARGUMENTS = connection.arguments(8086)
 LIMIT_ERROR = re.compile(r"max.select.(series|point)|query.timeout|query interrupted")
 """How the versions report that a query exceeded a limit of the [coordinator] section."""
 
-PIECE = 65536
-"""Bytes of an answer that are read at once."""
+READ_SIZE = 65536
+"""Read size for responses, in bytes."""
 
 
 class LimitError(FleetError):
@@ -55,7 +55,7 @@ class LimitError(FleetError):
 
 def connect(params):
     # type: (Dict[str, Any]) -> Client
-    """A client from the module's parameters; nothing is sent yet."""
+    """Build a client from the module's parameters, without sending a request."""
     _check_library()
     return Client(_transport(params, params["username"]), connection.base_url(params), _transport(params, None))
 
@@ -67,7 +67,7 @@ def _check_library():
     if tuple(int(number) for number in LIBRARY_VERSION.split(".")[:2]) < (5, 3):
         raise FleetError(
             "The Python library influxdb is too old ({0})".format(LIBRARY_VERSION),
-            "5.3.0 or newer, which lets go of the proxies and credentials of the environment",
+            "5.3.0 or newer, which can ignore the environment's proxies and credentials",
             "upgrade it on the host on which the module runs",
             reason="library",
         )
@@ -75,7 +75,7 @@ def _check_library():
 
 def _transport(params, username):
     # type: (Dict[str, Any], Optional[str]) -> Any
-    """The library's client. Credentials go into the header: as bytes, for requests would send text as Latin-1."""
+    """Build the library's client. Credentials are passed as bytes, because requests encodes text as Latin-1."""
     return InfluxDBClient(
         host=connection.address(params["host"]),
         port=params["port"],
@@ -91,7 +91,7 @@ def _transport(params, username):
 
 
 class Row(dict):  # type: ignore[type-arg]
-    """The values of one row by column name, and of its series the name as "_name" and the tags as "_tags"."""
+    """One row by column name, plus the series' "_name" and "_tags"."""
 
     def __missing__(self, column):
         # type: (str) -> Any
@@ -104,7 +104,7 @@ class Row(dict):  # type: ignore[type-arg]
 
 
 class Client(object):
-    """One server. transport and anonymous are InfluxDBClient or whatever answers request() as it does."""
+    """A client for one server. transport and anonymous implement InfluxDBClient.request()."""
 
     def __init__(self, transport, url, anonymous):
         # type: (Any, str, Any) -> None
@@ -120,7 +120,7 @@ class Client(object):
         found = response.headers.get("X-Influxdb-Version")
         if not found:
             raise FleetError(
-                "{0} answers, but does not say its version".format(self.url),
+                "{0} responds, but does not report a version".format(self.url),
                 "an InfluxDB server",
                 "check host and port",
                 reason="server",
@@ -143,7 +143,7 @@ class Client(object):
 
     def asks_for_password(self):
         # type: () -> bool
-        """Whether the server refuses a question without credentials."""
+        """Return whether the server refuses a query without credentials."""
         try:
             list(self._stream(self._anonymous, u"SHOW DATABASES", None))
         except FleetError as error:
@@ -154,14 +154,14 @@ class Client(object):
 
     def writes(self, seconds):
         # type: (int) -> Dict[str, int]
-        """How often each client writes over HTTP in the seconds to come, by "user:address", or the address alone. 1.3 and later tell it."""
+        """Count HTTP writes for some seconds, by "user:address" or address. Needs 1.3 or later."""
         with _explained(self.url):
             found = self._transport.request("debug/requests", params={"seconds": seconds}).json()
             return {name: found[name]["writes"] for name in found if found[name]["writes"]}
 
     def execute(self, text, shown):
         # type: (str, str) -> None
-        """Carry out a statement that may hold a password: it goes into the body, and an error names shown in its place."""
+        """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown`` instead."""
         body = urlencode({"q": to_bytes(text)})
         headers = {"Accept": "application/json", "Content-Type": "application/x-www-form-urlencoded"}
         with _explained(self.url):
@@ -170,7 +170,7 @@ class Client(object):
 
     def query(self, text, database=None):
         # type: (str, Optional[str]) -> List[Row]
-        """All rows of the answer."""
+        """Return all rows of a query."""
         return list(self.stream(text, database))
 
     def stream(self, text, database=None):
@@ -191,40 +191,37 @@ class Client(object):
 
     def _tables(self, transport, text, database, **options):
         # type: (Any, str, Optional[str], str) -> Iterator[Dict[str, Any]]
-        """Chunked, because an answer in one piece is cut off at max-row-limit (0.12 to 1.2), with no error."""
+        """Request chunks, because 0.12 to 1.2 silently truncate other responses at max-row-limit."""
         params = dict(options, q=text, chunked="true")
         if database is not None:
             params["db"] = database
         with _explained(self.url):
             response = transport.request("query", params=params, stream=True)
-            for document in itertools.chain.from_iterable(documents(response.iter_content(PIECE))):
+            for document in itertools.chain.from_iterable(documents(response.iter_content(READ_SIZE))):
                 for series in _series(document, text):
                     yield dict(series, columns=list(series["columns"]))
 
 
 def documents(pieces):
     # type: (Iterable[bytes]) -> Iterator[List[Any]]
-    """The JSON documents of a stream, as many at once as are complete, however it was cut.
-
-    0.10 and 0.11 write them with nothing between, later releases with a line feed after each (observed).
-    """
+    """Yield batches of complete JSON documents from a stream. 0.10 and 0.11 put no newline between them (observed)."""
     text, enough = u"", 0
     for piece in codecs.iterdecode(pieces, "utf-8"):
         text += piece
         if len(text) >= enough:
-            found, text = _whole(text)
-            # twice as much, for the beginning of a long document is read again each time
+            found, text = _complete_documents(text)
+            # double the size, because each attempt parses a long document from its start
             enough = 2 * len(text)
             yield found
-    found, text = _whole(text)
+    found, text = _complete_documents(text)
     yield found
     if text:
-        raise ValueError("{0!r} is no JSON".format(to_native(text[:80])))
+        raise ValueError("{0!r} is not JSON".format(to_native(text[:80])))
 
 
-def _whole(text):
+def _complete_documents(text):
     # type: (str) -> Tuple[List[Any], str]
-    """The documents that are whole, and what is left of the text."""
+    """Return the complete documents and the remaining text."""
     found = []
     text = text.lstrip()
     while text:
@@ -256,14 +253,14 @@ def _refused(error, text):
         return _no_admin(error)
     if LIMIT_ERROR.search(error):
         return LimitError(
-            "The server answers {0!r} to {1}".format(error, to_native(text)[:200]),
+            "The server returned {0!r} for {1}".format(error, to_native(text)[:200]),
             remedy="raise max-select-series, max-select-point or query-timeout in the server's configuration",
             reason="server",
         )
     return FleetError(
-        "The server answers {0!r} to {1}".format(error, to_native(text)[:200]),
+        "The server returned {0!r} for {1}".format(error, to_native(text)[:200]),
         "an answer",
-        "see the log of the server",
+        "check the server's log",
         reason="server",
     )
 
@@ -281,7 +278,7 @@ def _no_admin(error):
 @contextlib.contextmanager
 def _explained(url):
     # type: (str) -> Iterator[None]
-    """Translates what the library raises. Its texts hold neither user nor password, as those are not in the URL."""
+    """Translate the library's exceptions. They contain no credentials, because the URL has none."""
     try:
         with session.explained(url, "an InfluxDB server"):
             yield
@@ -291,12 +288,12 @@ def _explained(url):
         raise FleetError(
             "{0} fails: {1}".format(url, connection.error_text(error.args[0])),
             "an answer",
-            "see the log of the server",
+            "check the server's log",
             reason="server",
         )
     except (ValueError, KeyError, AttributeError, TypeError) as error:
         raise FleetError(
-            "The answer of {0} cannot be understood: {1}".format(url, error),
+            "The response of {0} cannot be understood: {1}".format(url, error),
             "JSON of an InfluxDB server",
             "check that host and port are those of InfluxDB",
             reason="server",
@@ -310,19 +307,19 @@ def _rejected(url, code, text):
     if "HTTPS server" in text:
         return FleetError("{0} speaks HTTPS".format(url), "plain HTTP", "set ssl to true", reason="tls")
     return FleetError(
-        "{0} answers {1}: {2}".format(url, code, text), "an answer", "see the log of the server", reason="server"
+        "{0} answers {1}: {2}".format(url, code, text), "an answer", "check the server's log", reason="server"
     )
 
 
 def quote(name):
     # type: (str) -> str
-    """A name as an InfluxQL identifier."""
+    """Quote an InfluxQL identifier."""
     return _enclosed(name, u'"')
 
 
 def literal(text):
     # type: (str) -> str
-    """A text as InfluxQL has it in conditions."""
+    """Quote an InfluxQL string literal."""
     return _enclosed(text, u"'")
 
 

@@ -2,11 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What InfluxDB needs done to its data while a swap has it stopped: shards and metastore in the form that the new release reads.
-
-0.10 and 0.11 keep the metastore in raft.db, later releases in meta.db, and neither understands the other's: a later one does not start
-where there is a raft.db, and 0.11 starts empty where there is none. Shards in the formats b1 and bz1 are read by no release from 0.11 on.
-"""
+"""The data migrations that a swap runs while InfluxDB is stopped: b1 and bz1 shards to tsm1, and raft.db to meta.db."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastor
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -32,12 +29,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 RESTORE_LIMIT = 300
-"""Seconds that the new program may take to read the backup; it takes far less than one."""
+"""Timeout in seconds for influxd restore, which normally takes under a second."""
 
 
 def data_changes(parameters, folder, run_command, clock):
     # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> List[DataChange]
-    """Those that the options shards and metastore of node_swap ask for, in their order; folder: where the copies of the swap are."""
+    """Return the migrations that node_swap's options request, in order. folder is the swap's backup directory."""
     changes = []  # type: List[DataChange]
     if parameters["shards"]:
         changes.append(Shards(Conversion(parameters["shards"], run_command)))
@@ -74,29 +71,29 @@ class Shards(DataChange):
             note(line)
         if made.get("shards"):
             note(
-                "{0} shards with {points} points were converted to tsm1 ({filtered} values that are no numbers left out); "
-                "their former files, {bytes} bytes, are in {1}: remove them when they are no longer wanted".format(
-                    len(made["shards"]), plain(self.conversion.kept), **made
+                "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
+                "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback".format(
+                    plural(len(made["shards"]), "shard"), plural(made["points"], "point"), plain(self.conversion.kept), **made
                 )
             )
         return bool(made)
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Comes before the metadata is put back: as long as that is the new release's, the old one does not start on half of the shards."""
+        """Runs before the metadata is restored, so that the old version cannot start on half-restored shards."""
         if not self.conversion.kept_any():
             return False
         stay = self.conversion.undo()
         if stay:
             note(
-                "{0} shards stay converted to tsm1, for points were written to them or deleted since; their former files are "
-                "in {1}".format(len(stay), plain(self.conversion.kept))
+                "{0} left as tsm1 because of later writes or deletes; the original files are "
+                "in {1}".format(plural(len(stay), "shard"), plain(self.conversion.kept))
             )
         return True
 
 
 class Metastore(DataChange):
-    """The metastore of one node. params: the option metastore of node_swap; folder: where its former state is kept."""
+    """The metastore migration. params is node_swap's option metastore, and folder receives the original state."""
 
     step = "metastore"
 
@@ -110,7 +107,7 @@ class Metastore(DataChange):
 
     def needs_copy(self):
         # type: () -> bool
-        """Is there the new release's form? 0.10 and 0.11 never make it."""
+        """Return whether meta.db exists, which 0.10 and 0.11 never create."""
         return os.path.exists(os.path.join(self.meta, META_DB))
 
     is_to_be_undone = needs_copy
@@ -128,10 +125,7 @@ class Metastore(DataChange):
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Move away the shards that the former metastore does not know; the copy of the metadata folder brings that one back.
-
-        The old release would give their numbers to shards of its own, and answer with what lies in them.
-        """
+        """Move aside the shards that the old metastore lacks. The old version would reuse their ids and serve their contents."""
         if not self.needs_copy():
             return False
         folders = [local(self.params[name]) for name in ("data_dir", "wal_dir")]
@@ -143,5 +137,5 @@ class Metastore(DataChange):
                 if os.path.lexists(shard):
                     moved.append(move_aside(shard, folder))
         if moved:
-            note("shards that the old release does not know were moved away: {0}".format(", ".join(moved)))
+            note("shards that the old version does not know were moved away: {0}".format(", ".join(moved)))
         return bool(moved)

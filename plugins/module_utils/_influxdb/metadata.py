@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an InfluxDB 0.10-1.x server says of its databases, users and shards. Columns are read by name: releases differ in them."""
+"""Queries the databases, users and shards of InfluxDB 0.10 to 1.x. Columns are read by name, because versions differ."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,19 +19,21 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 INTERNAL = "_internal"
-"""The database in which the server records itself: it changes all the time and is nobody's data."""
+"""The server's own monitoring database, which is not user data."""
 
 WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
 """Retention policy properties of 1.12 and later, with their columns."""
 
 NAMES_KEPT_SINCE = (0, 13)
-"""The release from which on measurements with a blank or a comma in their name are found after a restart (influxdata/influxdb#6496).
-Observed: 0.10.3 forgets those with a comma, 0.11.1 and 0.12.2 both, 0.13.0 none."""
+"""The first version that still serves measurements with a space or comma after a restart (influxdata/influxdb#6496).
+
+Observed: 0.10.3 hides those with a comma, 0.11.1 and 0.12.2 both, 0.13.0 none.
+"""
 
 
 def read_info(client, gather, has_user):
     # type: (Any, List[str], bool) -> Dict[str, Any]
-    """What influxdb_info returns for the parts named in gather."""
+    """Return the result of influxdb_info for the parts in gather."""
     info = client.ping()  # type: Dict[str, Any]
     info["version_tuple"] = version_tuple(info["version"])
     info["auth_enabled"] = client.asks_for_password()
@@ -59,16 +61,16 @@ def _accepted(client):
 
 def version_tuple(version):
     # type: (str) -> List[int]
-    """1.3.9, 1.8.10-c1.8.10 and 1.4.3~rc1 as [1, 3, 9] and so on; [] for what does not begin with a version."""
+    """Return the numbers of a version such as 1.8.10-c1.8.10 or 1.4.3~rc1, or []."""
     found = re.match(r"v?(\d+)\.(\d+)(?:\.(\d+))?", version)
     return [int(number or 0) for number in found.groups()] if found else []
 
 
 def read_metadata(client):
     # type: (Any) -> Dict[str, Any]
-    """Databases and users, each list sorted by name.
+    """Return the databases and users, sorted by name.
 
-    SHOW USERS comes first: it needs an administrator, whereas SHOW DATABASES hides from others what is not theirs.
+    SHOW USERS comes first, because it fails for a non-administrator, whereas SHOW DATABASES silently omits databases.
     """
     users = client.query(u"SHOW USERS")
     continuous_queries = client.query(u"SHOW CONTINUOUS QUERIES")
@@ -138,7 +140,7 @@ def _user(client, row):
 
 def read_shards(client):
     # type: (Any) -> List[Dict[str, Any]]
-    """The shards by id. expiry is None where the retention policy keeps its data for ever."""
+    """Return the shards, sorted by id. expiry is None for infinite retention."""
     client.query(u"SHOW USERS")  # needs an administrator, as in read_metadata
     return sorted((_shard(row) for row in client.query(u"SHOW SHARDS")), key=lambda shard: shard["id"])
 

@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Starts an influxd as its service would, on empty folders and other ports, to see whether it would come up.
+"""Test-starts influxd as its service would, on empty directories and free ports.
 
-A configuration can be read and still keep a server from starting: a types.db or certificate that is gone, a file that the service's user
-may not read. The server itself knows best what it needs.
+A valid configuration can still fail at startup, for example on a missing types.db or an unreadable certificate.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -32,10 +31,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 IS_UP = re.compile("Listening for signals")
-"""What every release from 0.9 on logs, at the level info, when all of its services are open."""
+"""Logged at level info by 0.9 and later once all services are open."""
 
 DEPRECATED = "deprecated config"
-"""What it logs of a section by its former name (influxdata/influxdb, cmd/influxd/run/config.go)."""
+"""Logged for a section that has its old name (influxdata/influxdb, cmd/influxd/run/config.go)."""
 
 LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
 MOST_LISTENERS = 20
@@ -65,9 +64,9 @@ def become(owner):
 
 def harmless(folder):
     # type: (str) -> Dict[str, str]
-    """Variables that keep a server away from the data, the ports and the peers of the one that runs, whatever its configuration says.
+    """Return environment variables that isolate a test server from production's data, ports and peers.
 
-    Port 0 is any free one. Variables of what a configuration does not have, or a release does not know, do nothing.
+    Port 0 selects a free port. influxd ignores variables for unknown or absent settings.
     """
     found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(folder, name) for name in ("META", "DATA")}
     found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(folder, "WAL")
@@ -82,10 +81,10 @@ def harmless(folder):
 
 def rehearse(params, show, clock, sleep):
     # type: (Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-    """What influxdb_rehearsal returns. show(service): the properties of its unit."""
+    """Return the result of influxdb_rehearsal. show(service) returns the unit's properties."""
     if not params["package"]:
         return _rehearse(params["program"], params, show, clock, sleep)
-    unpacked = params["package"] + ".unpacked"  # beside it: programs may not be allowed to run in /tmp
+    unpacked = params["package"] + ".unpacked"  # /tmp may be mounted noexec
     try:
         staging.unpack(params["package"], unpacked, params["program"])
         return _rehearse(unpacked + params["program"], params, show, clock, sleep)
@@ -104,7 +103,7 @@ def _rehearse(program, params, show, clock, sleep):
         environ = dict(unit, PATH=PATH, HOME=folder, **harmless(folder))
         log = os.path.join(folder, "log")
         begun = clock()
-        problem = _try(program, config, environ, log, owner, params["timeout"], clock, sleep)
+        problem = _startup_error(program, config, environ, log, owner, params["timeout"], clock, sleep)
         return {
             "changed": False,
             "starts": not problem,
@@ -126,7 +125,7 @@ def service_user(user):
 
 def readable_copy(source, folder, owner):
     # type: (str, str, Any) -> str
-    """A copy of a file of root's that the user can read."""
+    """Copy a root-owned file so that the user can read it."""
     path = os.path.join(folder, "influxdb.conf")
     shutil.copyfile(source, path)
     os.chmod(path, 0o400)
@@ -134,10 +133,10 @@ def readable_copy(source, folder, owner):
     return path
 
 
-def _try(program, config, environ, log, owner, limit, clock, sleep):
+def _startup_error(program, config, environ, log, owner, limit, clock, sleep):
     # type: (str, str, Dict[str, str], str, Any, int, Callable[[], float], Callable[[float], Any]) -> str
-    """Why the server does not come up, "" where it does. It is ended in any case."""
-    # timeout ends the server where nobody is left to do so. The user may not reach the program's folder, but can start from there.
+    """Start and stop the server. Return its startup error, or ""."""
+    # timeout stops an orphaned server. A relative path works even if the user cannot traverse the binary's parents.
     argv = ["timeout", "-k", "10", str(limit + 10), "./" + os.path.basename(program), "-config", config]
     with open(os.devnull, "rb") as nothing, open(log, "wb") as output:
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Who writes to InfluxDB servers now: clients over HTTP, each by itself, and points that come by other protocols, as a number."""
+"""Detects current writers: HTTP clients by address, and points from other protocols by count."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,19 +23,19 @@ except ImportError:  # Python 2.7 on the node has no typing
 INPUTS = ("collectd", "graphite", "opentsdb", "udp")
 """The services that take points by another protocol (influxdata/influxdb v1.8.10 services/)."""
 HTTP = "httpd"
-QUESTION = u"; ".join(u"SHOW STATS FOR '{0}'".format(name) for name in INPUTS + (HTTP,))
-"""Answered with no row for a service that is off."""
+QUERY = u"; ".join(u"SHOW STATS FOR '{0}'".format(name) for name in INPUTS + (HTTP,))
+"""Returns no row for a disabled service."""
 
 
 def read_writers(params, connect):
     # type: (Found, Callable[[Found], Any]) -> Found
-    """What influxdb_writers_info returns. connect makes a client out of the module's parameters for one server."""
+    """Return the result of influxdb_writers_info. connect builds the client for one server."""
     seconds = params["seconds"]
-    # The answer comes when the time is over.
+    # The server responds only after the sampling period.
     targets = [dict(target, timeout=target["timeout"] + seconds) for target in connection.targets(params, "data_nodes")]
     pool = ThreadPool(len(targets))
     try:
-        looks = pool.map(lambda target: _look(connect(target), seconds), targets)
+        looks = pool.map(lambda target: _sample(connect(target), seconds), targets)
     finally:
         pool.terminate()
     writers = {}  # type: Dict[Tuple[str, str], int]
@@ -55,7 +55,7 @@ def read_writers(params, connect):
     }
 
 
-def _look(client, seconds):
+def _sample(client, seconds):
     # type: (Any, int) -> Tuple[Dict[str, int], Dict[str, int], int]
     """Return a server's writes by client and points by input in that time, and all points since its start."""
     before = _points(client)
@@ -67,7 +67,7 @@ def _look(client, seconds):
 def _points(client):
     # type: (Any) -> Dict[str, int]
     points = {}  # type: Dict[str, int]
-    for row in client.query(QUESTION):
+    for row in client.query(QUERY):
         # After a failed write, some of its points may be stored.
         counters = ("pointsWrittenOK", "pointsWrittenFail") if row["_name"] == HTTP else ("pointsTx",)
         points[row["_name"]] = points.get(row["_name"], 0) + sum(row[name] for name in counters)
@@ -76,7 +76,7 @@ def _points(client):
 
 def address_and_user(name):
     # type: (str) -> Tuple[str, str]
-    """Both, out of "user:address" or "address". Each may have colons: the address is the longest end that is one."""
+    """Split "user:address" or "address". Both may contain colons, so the longest valid address wins."""
     parts = name.split(u":")
     for number in range(len(parts)):
         address = u":".join(parts[number:])

@@ -19,19 +19,19 @@ ADDITIONS = (
     ((1, 5), "wal_dir", "*/_series"),
     ((1, 11), "data_dir", "*/*/*/fields.idx*"),
 )
-"""What a release adds to the data, or writes in another way, and earlier ones misread without a word: release, folder, pattern.
+"""Files that earlier versions silently misread: first version, directory, pattern.
 
-Up to 1.4, the parts 00 to 07 of a database's series file are taken for its shards 0 to 7, which hides these. From 1.11,
-part of the field index is in a file of its own. Both are rebuilt from the data. For tsi1 indexes, see indexes.py.
+Up to 1.4, partitions 00 to 07 of a series file are mistaken for shards 0 to 7 and hide them. From 1.11, part of the field index
+is in a separate file. Both are rebuilt from the data. For tsi1 indexes, see indexes.py.
 """
 
 
 SERVICE_FOLDERS = ("/var/log/influxdb",)
-"""Folders that the package's scripts give to the user influxdb, beside those of the data."""
+"""Directories besides the data whose owner the package's scripts change."""
 
 
 def metastore(node: Facts, note: Facts, folder: str, program: str) -> dict[str, str]:
-    """Return what node_swap has to know of the metastore: note is that of the proved backup in the folder."""
+    """Return the metastore option of node_swap. note is the backup's verified.json."""
     settings, service = node["settings"], node["service"]
     return {
         **{name: settings[name] for name in ("meta_dir", "data_dir", "wal_dir")},
@@ -44,12 +44,12 @@ def metastore(node: Facts, note: Facts, folder: str, program: str) -> dict[str, 
 
 
 def conversion(node: Facts, program: str) -> dict[str, str]:
-    """Return what node_swap has to know to convert shards, or to put their former files back."""
+    """Return the shards option of node_swap."""
     return {"data_dir": node["settings"]["data_dir"], "wal_dir": node["settings"]["wal_dir"], "program": program}
 
 
 def expected_shards(node: Facts) -> list[dict[str, Any]]:
-    """Return the shards that a full backup has to hold: those of the server that are on disk, without _internal."""
+    """Return the shards that a full backup must contain: those on disk, except _internal."""
     on_disk = {shard["id"] for shard in node["shards"]["shards"]}
     return [
         {"database": shard["database"], "policy": shard["policy"], "id": shard["id"]}
@@ -64,18 +64,18 @@ def databases(node: Facts) -> list[str]:
 
 
 def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
-    """Return what node_swap has to move away on the way back from the release new to old."""
+    """Return the files that node_swap moves aside in a rollback from new to old."""
     passed = [(folder, pattern) for since, folder, pattern in ADDITIONS if release(old) < since <= release(new)]
     return [{"folder": node["settings"][folder], "pattern": pattern} for folder, pattern in dict.fromkeys(passed)]
 
 
 def folders(node: Facts) -> list[str]:
-    """Return the folders whose owner and mode have to outlast the installation of a package."""
+    """Return the directories whose owner and mode must survive a package installation."""
     return [*(node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")), *SERVICE_FOLDERS]
 
 
 def files_of_service(node: Facts) -> list[str]:
-    """Return the files and folders that make up the service beside its data: they are copied before an upgrade."""
+    """Return the configuration, meta directory and service files to copy before an upgrade."""
     service = node["service"]
     paths = [
         node["config_path"],
@@ -88,7 +88,7 @@ def files_of_service(node: Facts) -> list[str]:
 
 
 def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
-    """Return how node_swap asks this node's server, on the node itself, whether it serves this version."""
+    """Return the readiness probe of node_swap for a version."""
     http = node["settings"]["http"]
     probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}
     return {**probe, "certificate": http["certificate"]} if http["https"] else probe

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The preflight checks of an InfluxDB node: every one of them looks, and what it could not see is an error, never a pass."""
+"""Preflight checks of an InfluxDB node's service, package, configuration and API."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ BACKUP_KINDS: Mapping[str, Release] = {
     "portable": (1, 5),
     "none-acknowledged": (0, 10),
 }
-"""The kinds of backup, and the first release whose influxd can make them."""
+"""The first version that supports each kind of backup."""
 
 
 def check(node: Facts, target_version: str, subjects: Collection[str] = ()) -> list[Finding]:
-    """Return everything that speaks against upgrading this node, or that its owner should know. Each finding is told once.
+    """Return the node's findings, without duplicates.
 
-    subjects: the beginnings of the checks to run; all, and what the merge of the configuration found, where there are none.
+    subjects limits the checks to these id prefixes, and leaves out the findings of the configuration merge.
     """
     checks = [one for one in CHECKS if not subjects or one.id.partition("-")[0] in subjects]
     found = run_all(checks, node, Target(target_version), _causes(node))
@@ -44,13 +44,13 @@ def check(node: Facts, target_version: str, subjects: Collection[str] = ()) -> l
 
 
 def _causes(node: Facts) -> Mapping[str, str]:
-    """Return why the folders could not be looked at. Where the configuration does not say where they are, config-unreadable tells."""
+    """Return why the directories were not inspected, unless config-unreadable already explains it."""
     cause = "" if node.get("config_error") else node.get("folders_error")
     return {} if cause is None else {"shards": cause, "owners": cause}
 
 
 def series_limits(source: Release, target: Release) -> Finding | None:
-    """Return the warning for a step over 1.0 or 1.1, which brought limits on series and tag values (influxdata/influxdb#7430)."""
+    """Return a warning if the upgrade crosses 1.0 or 1.1, which limit series and tag values (influxdata/influxdb#7430)."""
     limits = [one for one in keys.default_changes(source, target) if one.place[0] == "data" and one.old is None]
     if not limits:
         return None
@@ -58,13 +58,13 @@ def series_limits(source: Release, target: Release) -> Finding | None:
     return finding(
         "series-limits",
         "warning",
-        f"The target limits {names}. What is stored still loads, but writes beyond a limit are refused with status 400",
-        "count the series and tag values of the largest database; where they come near, set higher limits in [data] (0 is none)",
+        f"The target limits {names}. Stored data still loads, but writes beyond a limit are refused with status 400",
+        "count the series and tag values of the largest database, and raise the limits in [data] if needed (0 is unlimited)",
     )
 
 
 def _config_findings(node: Facts) -> list[Finding]:
-    """Return what the merge of the configuration found. Where the file cannot be read, config-unreadable has said so."""
+    """Return the findings of the configuration merge."""
     passed: Iterable[Finding] | None = node.get("config_findings")
     if passed is not None:
         return list(passed)
@@ -74,21 +74,21 @@ def _config_findings(node: Facts) -> list[Finding]:
         finding(
             "config-findings-unchecked",
             "error",
-            "The configuration was not compared with the one of the target release",
+            "The configuration could not be merged for the target version",
             REASON_ABOVE,
         )
     ]
 
 
-def _error(text: str) -> tuple[str, str]:
-    """Return what an error of the collection found and expected, and its advice; either may be empty."""
+def _split_error(text: str) -> tuple[str, str]:
+    """Split a FleetError message into the problem and the remedy. Either may be empty."""
     said, _mark, advice = text.partition(". What to do: ")
     return said.rstrip("."), advice.rstrip(".")
 
 
-def _found(text: str) -> str:
-    """Return only what an error of the collection found, for a finding that knows better what is expected and what to do."""
-    return _error(text)[0].partition(". Expected: ")[0]
+def _problem(text: str) -> str:
+    """Return a FleetError message without its expectation and remedy."""
+    return _split_error(text)[0].partition(". Expected: ")[0]
 
 
 def _service_name(node: Facts) -> str:
@@ -96,83 +96,80 @@ def _service_name(node: Facts) -> str:
 
 
 @dataclass(frozen=True)
-class Silence:
-    """A reason why the server could not be asked, as influxdb_info names it: the finding's id, and what to do."""
+class ApiFailure:
+    """The finding id and remedy for one failure reason of influxdb_info."""
 
     id: str
     remedy: str
 
 
-SILENCES: Mapping[str, Silence] = {
-    "credentials": Silence(
+API_FAILURES: Mapping[str, ApiFailure] = {
+    "credentials": ApiFailure(
         "api-credentials",
         "set influxdb_admin_user and influxdb_admin_password to those of a user who was created WITH ALL PRIVILEGES",
     ),
-    "tls": Silence(
+    "tls": ApiFailure(
         "api-tls",
-        "set influxdb_ca_path to the file of the authority that signed the certificate, or influxdb_api_host to a name in it;"
-        " renew it if it has expired; set influxdb_api_port if another server answers there",
+        "set influxdb_ca_path to the CA that signed the certificate, or influxdb_api_host to a name in it;"
+        " renew it if it has expired; set influxdb_api_port if another server uses that port",
     ),
-    "library": Silence(
+    "library": ApiFailure(
         "api-unreachable",
-        "install influxdb 5.3.0 or newer there, or set influxdb_api_delegate to another host that may ask (localhost unless set)",
+        "install influxdb 5.3.0 or newer there, or set influxdb_api_delegate to another host (default: localhost)",
     ),
-    "server": Silence(
+    "server": ApiFailure(
         "api-unreachable",
-        "see that influxdb_api_host and influxdb_api_port lead to the HTTP API of InfluxDB, and look into the server's log",
+        "check that influxdb_api_host and influxdb_api_port point to InfluxDB's HTTP API, and check the server's log",
     ),
-    "unreachable": Silence(
+    "unreachable": ApiFailure(
         "api-unreachable",
-        "see that [http] is enabled and that no firewall is between; set influxdb_api_host and influxdb_api_port to where the"
-        " server answers, influxdb_api_delegate to a host that may ask, influxdb_timeout to more seconds if it is slow",
+        "check that [http] is enabled and that no firewall blocks it; correct influxdb_api_host, influxdb_api_port or"
+        " influxdb_api_delegate; raise influxdb_timeout if the server is slow",
     ),
 }
 
 
-HTTP_OFF = Silence(
+HTTP_OFF = ApiFailure(
     "api-off",
-    'set [http] enabled = true (bind-address = "127.0.0.1:8086" keeps it on the node, and influxdb_api_delegate asks there),'
-    " restart the service and run again",
+    'set [http] enabled = true (bind-address = "127.0.0.1:8086" keeps it local), restart the service and run again',
 )
 
 
-def _silence(node: Facts) -> Silence:
+def _api_failure(node: Facts) -> ApiFailure:
     if fact(node, "settings.http.enabled") is False:
         return HTTP_OFF
-    return SILENCES.get(str(node["api"].get("reason")), SILENCES["unreachable"])
+    return API_FAILURES.get(str(node["api"].get("reason")), API_FAILURES["unreachable"])
 
 
 def _api(id_: str) -> Callable[[Facts, Target], str | None]:
     def look(node: Facts, target: Target) -> str | None:
         api = node["api"]
-        if api["reached"] or _silence(node).id != id_ or _explains_silence(node):
+        if api["reached"] or _api_failure(node).id != id_ or _explains_api_failure(node):
             return None
-        return _found(str(api.get("message") or "")) or "The server could not be asked over HTTP"
+        return _problem(str(api.get("message") or "")) or "The HTTP API could not be queried"
 
     return look
 
 
 def _api_off(node: Facts, target: Target) -> str | None:
-    if node["api"]["reached"] or _silence(node) is not HTTP_OFF:
+    if node["api"]["reached"] or _api_failure(node) is not HTTP_OFF:
         return None
-    return (
-        "The HTTP API is off ([http] enabled = false), so that what the server holds can be neither counted nor proved"
-    )
+    return "The HTTP API is off ([http] enabled = false), so the data cannot be verified"
 
 
-def _explains_silence(node: Facts) -> bool:
-    """Say whether another finding says why nobody answers: the service is down, or nobody knows where it listens."""
+def _explains_api_failure(node: Facts) -> bool:
+    """Return whether a stopped service or an unreadable configuration already explains an API failure."""
     return bool(node.get("config_error")) or fact(node, "service.active") is False
 
 
 def _foreign(node: Facts) -> list[Facts]:
-    """Return the processes that may be the server in the service's stead. Beside a service that runs, others are not our business."""
+    """Return the influxd processes outside the service. They only matter if the service is stopped."""
     processes = node.get("processes") or ()
     return [] if any(process["service"] for process in processes) else list(processes)
 
 
 def _other_service(node: Facts) -> str:
-    """Return the name of the service, not the one that was named, that runs influxd; empty where none does."""
+    """Return the name of another service that runs influxd, or ""."""
     return next((str(one["unit"]).removesuffix(".service") for one in _foreign(node) if one.get("unit")), "")
 
 
@@ -211,7 +208,9 @@ def _process_remedy(node: Facts, target: Target) -> str:
     other, name = _other_service(node), _service_name(node)
     if other:
         return f"set influxdb_service: {other}, if that is the server to upgrade; otherwise start {name}"
-    return f"end it (kill {_foreign(node)[0]['pid']}), start the service {name}, and see that it holds the same data"
+    return (
+        f"stop it (kill {_foreign(node)[0]['pid']}), start the service {name}, and check that it serves the same data"
+    )
 
 
 def _package_none(node: Facts, target: Target) -> str | None:
@@ -226,18 +225,18 @@ def _package_none(node: Facts, target: Target) -> str | None:
 def _package_mismatch(node: Facts, target: Target) -> str | None:
     package, running = str(node["package"].get("version") or ""), str(node["version"])
     if not package or same(package, running) or same(package, target.version):
-        return None  # the target's package beside the old process is what an interrupted run leaves, and the next one finishes
+        return None  # an interrupted run leaves the target installed under the old process; the next run finishes that
     return f"The installed package is {package}, the running server is {running}"
 
 
 def _config_unreadable(node: Facts, target: Target) -> str | None:
     if node.get("config_error"):
-        return f"The configuration {node['config_path']} cannot be used: {_error(node['config_error'])[0]}"
+        return f"The configuration {node['config_path']} cannot be used: {_split_error(node['config_error'])[0]}"
     return None if node.get("settings") else f"The configuration {node['config_path']} was not read"
 
 
 def _config_remedy(node: Facts, target: Target) -> str:
-    advice = _error(node.get("config_error") or "")[1] or "correct the file and see that influxd starts with it"
+    advice = _split_error(node.get("config_error") or "")[1] or "correct the file and check that influxd starts with it"
     return f"{advice}; if influxd reads another file, set influxdb_config_path to it"
 
 
@@ -245,11 +244,11 @@ def _rollback_none(node: Facts, target: Target) -> str | None:
     rollback = node["rollback"]
     if rollback["available"]:
         return None
-    return _found(str(rollback.get("reason") or "")) or "No source for the package of the running release is known"
+    return _problem(str(rollback.get("reason") or "")) or "No package of the running version is available"
 
 
 def backup_bytes(kind: str, shards: Facts) -> int:
-    """Return how large a backup can become: the metadata, or with it everything that is stored."""
+    """Return the maximum size of a backup of this kind."""
     parts = ("meta_bytes", "data_bytes", "wal_bytes") if kind in ("legacy", "portable") else ("meta_bytes",)
     return sum(int(shards[part]) for part in parts)
 
@@ -260,11 +259,11 @@ def _backup_kind(node: Facts, target: Target) -> str | None:
         return f"{kind!r} is not a kind of backup; expected one of {', '.join(BACKUP_KINDS)}"
     if release(version) >= BACKUP_KINDS[kind]:
         return None
-    return f"influxd {version} cannot make a {kind} backup; {dotted(BACKUP_KINDS[kind])} is the first release that can"
+    return f"influxd {version} cannot make a {kind} backup; that needs {dotted(BACKUP_KINDS[kind])} or later"
 
 
 def _limits(part: str) -> Callable[[Facts, Target], str]:
-    """Return what tells the message, or the remedy, of series_limits; an empty text where there is no such finding."""
+    """Return a function that gives one field of the series-limits finding, or ""."""
 
     def told(node: Facts, target: Target) -> str:
         return (series_limits(release(node["version"]), target.release) or {}).get(part, "")
@@ -293,7 +292,7 @@ CHECKS = (
         "the service is running",
         ("service.exists", "service.active"),
         _not_running,
-        "start it and see that it answers; what a stopped server holds cannot be proved",
+        "start it and check that it responds; the data of a stopped server cannot be verified",
     ),
     Check(
         "process-foreign",
@@ -317,7 +316,7 @@ CHECKS = (
         "the running server is the installed package",
         ("version", "package"),
         _package_mismatch,
-        "restart the service, or install the package of the running release, until both are the same",
+        "restart the service, or install the package of the running version",
     ),
     Check(
         "config-unreadable",
@@ -328,7 +327,7 @@ CHECKS = (
         _config_remedy,
     ),
     *(
-        Check(id_, "error", description, ("api.reached",), _api(id_), lambda node, target: _silence(node).remedy)
+        Check(id_, "error", description, ("api.reached",), _api(id_), lambda node, target: _api_failure(node).remedy)
         for id_, description in (
             ("api-credentials", "the credentials are accepted"),
             ("api-tls", "the server's certificate is trusted"),
@@ -342,7 +341,7 @@ CHECKS = (
     Check(
         "backup-kind",
         "error",
-        "the running release can make this kind of backup",
+        "the running version can make this kind of backup",
         ("version", "backup_kind"),
         _backup_kind,
         "set influxdb_backup to another kind for this node",
@@ -350,10 +349,10 @@ CHECKS = (
     Check(
         "rollback-none",
         "blocker",
-        "the package of the running release is at hand",
+        "a rollback package is available",
         ("rollback.available",),
         _rollback_none,
-        "give the package of the running release as fleet_rollback_package; without it the node cannot be put back",
+        "set fleet_rollback_package to the package of the running version; without it the node cannot be rolled back",
     ),
 )
-"""Every check, in the order in which their findings are told."""
+"""All checks, in report order."""

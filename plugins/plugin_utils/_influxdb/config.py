@@ -2,12 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Carries a user's configuration of influxd onto the packaged one of a newer release.
-
-A three-way merge: what the old release reads in the user's file, and what differs from its own defaults, is carried into the new
-packaged text, whose comments stay; the table of keys knows what moved and what is gone. Everything that is not carried is told.
-Nothing listens more widely afterwards than it did before.
-"""
+"""Three-way merge of a user's influxd configuration into a newer packaged one. docs/influxdb_config.md has the rules."""
 
 from __future__ import annotations
 
@@ -48,23 +43,26 @@ _DEBIAN_REPORTS: Place = ("", "reporting-enabled")
 
 @dataclass(frozen=True)
 class Merge:
-    """The merged text, and what became of every value. Values of secret keys are shown as ***."""
+    """The merged text and the outcome for each value. Secrets appear as ***."""
 
     text: str
     carried: list[Told]
     """{key, value}: the user's values that the new text holds."""
     renamed: list[Told]
-    """{from, to, value}: those that have another place now."""
+    """{from, to, value}: the values whose key or section changed."""
     dropped: list[Told]
-    """{key, value, release, reason, default}: what the new text does not hold. release is the first one that no longer reads the
-    key, None where the old one did not read it yet; default says that nothing changes: it was the old default, or already ignored."""
+    """{key, value, release, reason, default}: the values that were left out.
+
+    release is the first version that no longer reads the key, or None if the old version ignored it. default means that behavior
+    does not change.
+    """
     unchanged_defaults_that_change: list[Told]
-    """{key, old, new, release, consequence}: what the user left to the program, and the program now does in another way."""
+    """{key, old, new, release, consequence}: unset settings whose default changes."""
     findings: list[Finding]
 
 
 def same(one: Any, other: Any) -> bool:
-    """Say whether two values mean the same: "1m" is "1m0s", "25m" is 26214400, "30s" is 30000000000."""
+    """Return whether two values are equivalent: "1m" is "1m0s", "25m" is 26214400, "30s" is 30000000000."""
     if isinstance(one, bool) or isinstance(other, bool):
         return str(one).lower() == str(other).lower()
     if one == other:
@@ -88,7 +86,7 @@ def _bytes(value: Any) -> int | None:
 
 
 def where(place: Place, entry: int | None = None) -> str:
-    """Name a key as people find it in the file: [http] auth-enabled."""
+    """Format a key for messages: [http] auth-enabled."""
     section, key = place
     if not section:
         return key
@@ -103,21 +101,19 @@ def merge(
     to_version: str,
     environment: Mapping[str, str] | None = None,
 ) -> Merge:
-    """Merge the user's configuration into the packaged one of the new release.
+    """Merge the user's file (old_text) into the packaged file of 1.0 or later (new_text). The merge is idempotent.
 
-    old_text: the user's file; old_defaults_text: what "influxd config -config /dev/null" of the old program prints; new_text: the
-    packaged file of the new release, 1.0 or later; environment: the variables of the service, of which INFLUXDB_* override the
-    file. Merging the result again gives the same text.
+    old_defaults_text is the output of the old "influxd config -config /dev/null". environment holds the service's variables.
     """
     target = release(to_version)
     if target < (1, 0):
         raise FleetError(
-            f"{to_version} is to read the configuration", "1.0 or a later release", "choose another target"
+            f"Cannot merge a configuration for {to_version}", "1.0 or a later version", "choose another target"
         )
     return _Merger(
         old=_Config(parse(old_text.removeprefix(MARK), "The configuration")),
-        defaults=_Config(parse(old_defaults_text, 'What "influxd config" of the old release prints')),
-        new=_Config(parse(new_text, "The packaged configuration of the new release")),
+        defaults=_Config(parse(old_defaults_text, 'The output of the old "influxd config"')),
+        new=_Config(parse(new_text, "The packaged configuration of the new version")),
         sheet=Sheet(new_text),
         source=release(from_version),
         target=target,
@@ -164,43 +160,43 @@ class _Merger:
     target: Release
     environment: Mapping[str, str]
     chosen: dict[Place, tuple[Place, Any]] = field(default_factory=dict)
-    """Where a value of the user goes to: where it comes from, and the value."""
+    """The original key and the value of each user setting, by its new key."""
     listeners: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
     dropped: list[Told] = field(default_factory=list)
 
     def run(self) -> Merge:
-        self._hear_the_environment()
-        self._hear_the_top()
+        self._carry_environment()
+        self._carry_top_bind_address()
         for place, value in self.old.values.items():
-            home = self._home(place, value)
+            home = self._target_key(place, value)
             if home and (home in keys.PATHS or not self._is_default(place, value)):
                 self.chosen[home] = place, value
         for name in keys.LISTENERS:
             self._listener(name, self.old.entries.get(name, []))
-        self._open_nothing()
-        self._report_nothing()
+        self._keep_ports_closed()
+        self._keep_reporting_off()
         self._write()
         text = str(self.sheet)
-        self._prove(text)
+        self._verify(text)
         return Merge(text, self._carried(), self._renamed(), self.dropped, self._changes(), list(self._findings()))
 
-    def _hear_the_environment(self) -> None:
-        """Take what variables say of keys that move: the new release does not look for the old names of variables either."""
+    def _carry_environment(self) -> None:
+        """Carry over environment variables of renamed keys, because the new version ignores their old names."""
         for place, row in keys.BY_PLACE.items():
             value = self.environment.get(keys.variable(place))
             if value and row.moved_to is not None and self.source < (1, 0) and row.read_by(self.source):
                 self.old.values[place] = int(value) if value.isdigit() else value
 
-    def _hear_the_top(self) -> None:
-        """Where [meta] leaves it open, 0.10 and 0.11 take the address of backups from the top of the file."""
+    def _carry_top_bind_address(self) -> None:
+        """0.10 and 0.11 use the top-level bind-address for backups if that of [meta] is empty."""
         if self.source < (0, 12) and plain(self.old.values.get(_OLD_BACKUP)) == "":
             self.old.values[_OLD_BACKUP] = self.old.values.pop(_BACKUP, self.defaults.values[_BACKUP])
 
     def _is_default(self, place: Place, value: Any) -> bool:
         return place in self.defaults.values and same(plain(value), plain(self.defaults.values[place]))
 
-    def _home(self, place: Place, value: Any, entry: int | None = None) -> Place | None:
-        """Return where the target looks for a value; where it does not, or the old release did not either, note it as dropped."""
+    def _target_key(self, place: Place, value: Any, entry: int | None = None) -> Place | None:
+        """Return a value's key in the target version. Record it as dropped if either version ignores it."""
         row = keys.find(place)
         if not self._is_read(place):
             self._drop(
@@ -213,17 +209,15 @@ class _Merger:
         return keys.home(place)
 
     def _unread(self, row: keys.Keys | None) -> str:
-        """Return what is known of a key that the old release does not read."""
+        """Explain why the old version ignores a key."""
         if row is None:
-            return f"no release from {dotted(keys.FIRST)} to {dotted(keys.LAST)} reads it, so it had no effect"
+            return f"no version from {dotted(keys.FIRST)} to {dotted(keys.LAST)} reads it, so it had no effect"
         return (
-            row.gone
-            if row.gone_in(self.source)
-            else f"it is read from {dotted(row.since)} on only, so it had no effect"
+            row.gone if row.gone_in(self.source) else f"only {dotted(row.since)} and later read it, so it had no effect"
         )
 
     def _is_read(self, place: Place) -> bool:
-        """Say whether the old release reads a key: the table knows, else what the program prints among its defaults."""
+        """Return whether the old version reads a key, by the table of keys or else by its printed defaults."""
         row = keys.find(place)
         return row.read_by(self.source) if row else self._prints(place)
 
@@ -234,18 +228,22 @@ class _Merger:
     def _drop(
         self, place: Place, value: Any, entry: int | None, reason: str, dead: bool, release: Release | None
     ) -> None:
-        told = {"key": where(place, entry), "value": _shown(place[1], value), "release": release and dotted(release)}
-        self.dropped.append({**told, "reason": reason, "default": dead})
+        message = {
+            "key": where(place, entry),
+            "value": _masked(place[1], value),
+            "release": release and dotted(release),
+        }
+        self.dropped.append({**message, "reason": reason, "default": dead})
 
     def _listener(self, name: str, entries: Sequence[Mapping[str, Any]]) -> None:
-        """Carry the entries as a whole, unless they are one that the program makes by itself."""
+        """Carry over a listener's entries, unless they are just the default entry."""
         ours = {"enabled": False, **(self.defaults.entries.get(name) or [{}])[0]}
         if len(entries) == 1 and all(
             key in ours and same(plain(item), plain(ours[key])) for key, item in entries[0].items()
         ):
             entries = []
         kept = [
-            {key: item for key, item in entry.items() if self._home((name, key), item, number)}
+            {key: item for key, item in entry.items() if self._target_key((name, key), item, number)}
             for number, entry in enumerate(entries)
         ]
         if not kept and any(plain(entry.get("enabled")) for entry in self.new.entries.get(name, ())):
@@ -253,22 +251,22 @@ class _Merger:
         if kept:
             self.listeners[name] = kept
 
-    def _open_nothing(self) -> None:
-        """Write down what keeps closed what was closed, where the new defaults or the packaged text would open it."""
+    def _keep_ports_closed(self) -> None:
+        """Pin the settings where a new default or the packaged file would expose a port."""
         old = ChainMap(
             {keys.home(place): value for place, value in self.old.values.items() if self._is_read(place)},
             self.defaults.values,
         )
         new = ChainMap({home: value for home, (_place, value) in self.chosen.items()}, self.new.values)
         for section, standard in keys.services(self.target).items():
-            before, after = _served(old, section), _served(ChainMap(new, standard), section)
+            before, after = _bind_address(old, section), _bind_address(ChainMap(new, standard), section)
             if after and not before:
                 self.chosen[section, "enabled"] = (section, "enabled"), False
             elif after and before and not after.within(before):
                 self.chosen[section, "bind-address"] = (section, "bind-address"), str(before)
 
-    def _report_nothing(self) -> None:
-        """Debian's builds report to the vendor only where reporting-enabled says so, the vendor's unless reporting-disabled does."""
+    def _keep_reporting_off(self) -> None:
+        """Keep usage reporting off: it is opt-in in Debian's builds and opt-out in the vendor's."""
         reports = ChainMap(self.old.values, self.defaults.values).get(_DEBIAN_REPORTS)
         if reports is not None and not plain(reports):
             self.chosen[_NO_REPORTS] = _NO_REPORTS, True
@@ -285,8 +283,8 @@ class _Merger:
             texts = [{key: written(item) for key, item in entry.items()} for entry in entries]
             self.sheet.replace_array(name, texts)
 
-    def _prove(self, text: str) -> None:
-        """Read the result back: what cannot be placed in a text must not be lost in silence."""
+    def _verify(self, text: str) -> None:
+        """Parse the result and fail if a value could not be written."""
         result = _Config(parse(text, "The merged configuration"))
         lost = [
             where(place)
@@ -301,49 +299,49 @@ class _Merger:
         lost += [where(place) for place in self.new.values if place not in result.values]
         if lost:
             raise FleetError(
-                f"The packaged configuration of the new release cannot take {', '.join(lost)}",
-                "a text in which every section has a header of its own",
-                "give the packaged file as the package ships it",
+                f"The packaged configuration of the new version cannot take {', '.join(lost)}",
+                "a file in which every section has its own header",
+                "pass the packaged file unmodified",
             )
 
     def _carried(self) -> list[Told]:
-        told = [
-            {"key": where(target), "value": _shown(target[1], value)}
+        message = [
+            {"key": where(target), "value": _masked(target[1], value)}
             for target, (source, value) in self.chosen.items()
             if source == target
         ]
-        return told + [
-            {"key": where((name, key), number), "value": _shown(key, item)}
+        return message + [
+            {"key": where((name, key), number), "value": _masked(key, item)}
             for name, entries in self.listeners.items()
             for number, entry in enumerate(entries)
             for key, item in entry.items()
         ]
 
     def _renamed(self) -> list[Told]:
-        told = [
-            {"from": where(source), "to": where(target), "value": _shown(target[1], value)}
+        message = [
+            {"from": where(source), "to": where(target), "value": _masked(target[1], value)}
             for target, (source, value) in self.chosen.items()
             if source != target
         ]
-        return told + [
+        return message + [
             {"from": f"[{name}]", "to": f"[[{name}]]", "value": None}
             for name in self.listeners
             if name in self.old.single
         ]
 
     def _old_default(self, place: Place, otherwise: Any) -> Any:
-        """Return what the old program does by itself: as it prints it, under the key's old name too, else as the table says."""
+        """Return the old default as the binary prints it, under either name of the key, or else from the table."""
         printed = (value for one, value in self.defaults.values.items() if keys.home(one) == place)
         return next(map(plain, printed), otherwise)
 
     def _changes(self) -> list[Told]:
-        told = []
+        message = []
         for change in keys.default_changes(self.source, self.target):
             old = self._old_default(change.place, change.old)
             if change.place not in self.chosen and not same(old, change.new):
                 one = {"key": where(change.place), "old": old, "new": change.new}
-                told.append({**one, "release": dotted(change.release), "consequence": change.consequence})
-        return told
+                message.append({**one, "release": dotted(change.release), "consequence": change.consequence})
+        return message
 
     def _passes(self, release: Release) -> bool:
         return self.source < release <= self.target
@@ -357,15 +355,15 @@ class _Merger:
             yield limits
         yield from self._admin()
         yield from self._losses()
-        yield from self._awakened()
+        yield from self._newly_effective_variables()
 
     def _backup_address(self, change: Told) -> Finding:
         return finding(
             "config-backup-address",
             "warning",
-            f"Backups were answered on {change['old']}, the old default; from {change['release']} the default is {change['new']}",
-            'where backups are taken over the network, set bind-address = ":8088" in the configuration before the upgrade together'
-            " with a firewall rule (the port has no authentication); otherwise nothing is to be done",
+            f"The backup service listens on {change['old']}, the old default; from {change['release']} the default is {change['new']}",
+            'for backups over the network, set bind-address = ":8088" in the configuration before the upgrade,'
+            " with a firewall rule (the port has no authentication)",
         )
 
     def _row_limit(self) -> Iterator[Finding]:
@@ -374,39 +372,42 @@ class _Merger:
             return
         value = plain(self.old.values[place])
         if place not in self.chosen and self._passes((1, 2, 2)):
-            told = f"max-row-limit = {value} is the old default and is not carried: answers are no longer cut off at {value} rows"
-            yield finding("config-max-row-limit", "info", told, "set another limit before the upgrade if it was meant")
+            message = f"max-row-limit = {value} is the old default and is not carried over: results are no longer truncated at {value} rows"
+            yield finding(
+                "config-max-row-limit", "info", message, "set another limit before the upgrade if you need one"
+            )
         elif place in self.chosen and value and (value == 10000 or self._passes((1, 2, 2))):
-            told = f"max-row-limit = {value} is carried: answers are cut off after {value} rows, marked partial (influxdata/influxdb#8050)"
-            yield finding("config-max-row-limit", "warning", told, "set it to 0 before the upgrade unless it is meant")
+            message = f"max-row-limit = {value} is carried over: results are truncated at {value} rows (influxdata/influxdb#8050)"
+            yield finding(
+                "config-max-row-limit", "warning", message, "set it to 0 before the upgrade unless you need the limit"
+            )
 
     def _admin(self) -> Iterator[Finding]:
         place = ("admin", "enabled")
         if self._passes((1, 3)) and plain(self.old.values.get(place, self.defaults.values.get(place))) is True:
-            told = "The web administration interface is on, and gone from 1.3: its port (8083 unless set otherwise) will be closed"
+            message = "The web administration interface is enabled, and 1.3 removes it: its port (8083 by default) will be closed"
             yield finding(
-                "config-admin", "warning", told, "tell those who use it; Chronograf is the vendor's replacement"
+                "config-admin", "warning", message, "inform its users; Chronograf is the vendor's replacement"
             )
 
     def _losses(self) -> Iterator[Finding]:
         gone = [one for one in self.dropped if one["release"] and not one["default"]]
         if gone:
             reasons = "; ".join(f"{one['key']} (from {one['release']}: {one['reason']})" for one in gone)
-            told = f"These settings are no longer read and are dropped: {reasons}"
-            yield finding("config-dropped", "warning", told, "see that none of them is missed")
+            message = f"These settings are no longer read and are dropped: {reasons}"
+            yield finding("config-dropped", "warning", message, "check that you do not depend on them")
         never = [one for one in self.dropped if not one["release"]]
         if never:
             reasons = "; ".join(f"{one['key']} ({one['reason']})" for one in never)
             yield finding(
                 "config-unknown",
                 "warning",
-                f"The running release does not read these keys, and they are dropped: {reasons}",
-                "see whether one of them is a misspelt name of a setting that was meant; what the new release reads can be set"
-                " after the upgrade",
+                f"The running version ignores these keys, so they are dropped: {reasons}",
+                "check them for misspellings; set keys of the new version after the upgrade",
             )
 
-    def _awakened(self) -> Iterator[Finding]:
-        """Name the variables that only the new release heeds: the file cannot overrule them."""
+    def _newly_effective_variables(self) -> Iterator[Finding]:
+        """Report the environment variables that only the new version applies. The file cannot override them."""
         names = [
             keys.variable(place)
             for place, row in keys.BY_PLACE.items()
@@ -416,13 +417,13 @@ class _Merger:
             yield finding(
                 "config-environment",
                 "blocker",
-                f"The running release does not heed these variables of the service's environment, and the new one will: {', '.join(found)}",
-                "remove them from the service's environment and restart it, or accept what they say",
+                f"The running version ignores these environment variables of the service, but the new one applies them: {', '.join(found)}",
+                "remove them from the service's environment and restart it, or accept this finding",
             )
 
 
-def _served(values: Mapping[Place, Any], section: str) -> Address | None:
-    """Return where the service of a section listens; None where it is off. That of backups (the top of the file) is always on."""
+def _bind_address(values: Mapping[Place, Any], section: str) -> Address | None:
+    """Return a section's bind address, or None if it is disabled. The top-level backup service is always enabled."""
     if section and not plain(values.get((section, "enabled"))):
         return None
     bind = values.get((section, "bind-address"))
@@ -434,7 +435,7 @@ def plain_all(entries: Sequence[Mapping[str, Any]] | None) -> list[dict[str, Any
     return [{key: plain(item) for key, item in entry.items()} for entry in entries or ()]
 
 
-def _shown(key: str, value: Any) -> Any:
-    """Return a value as a report may show it."""
+def _masked(key: str, value: Any) -> Any:
+    """Return a value for the report, with secrets masked."""
     bare = key.rsplit(" ", 1)[-1]
     return "***" if is_secret(bare) and plain(value) else plain(value)

@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The keys of influxd's configuration, and which releases read them: data, read by the merge and by the settings.
+"""The keys of influxd's configuration, and the versions that read them. The section of top-level keys is "".
 
-Taken from the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4 (cmd/influxd/run/config.go and
-what it names). The section of top-level keys is "".
+Source: the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4 (cmd/influxd/run/config.go).
 """
 
 from __future__ import annotations
@@ -27,35 +26,35 @@ PATHS: Mapping[Place, str] = {
     ("data", "dir"): "/var/lib/influxdb/data",
     ("data", "wal-dir"): "/var/lib/influxdb/wal",
 }
-"""Where the data is: always written down, because a server that looks elsewhere starts empty."""
+"""The default directories. The merge always writes them, because a server with other paths starts empty."""
 
 FREE_SECTIONS = ("http.headers",)
-"""Sections whose keys are the user's own."""
+"""Sections with user-defined keys."""
 
 FIRST: Release = (0, 10)
 LAST: Release = (1, 12)
-"""The releases that the table knows."""
+"""The range of versions that the table covers."""
 
 
 @dataclass(frozen=True)
 class Keys:
-    """Keys of one section that the same releases read: from since on, and before until."""
+    """Keys of one section that are read from version ``since`` up to, but not including, ``until``."""
 
     section: str
     names: str
     since: Release = FIRST
     until: Release | None = None
     gone: str = ""
-    """What follows where they are no longer read."""
+    """The consequence of their removal."""
     moved_to: str | None = None
-    """The section in which later releases look for them."""
+    """Their section in later versions."""
 
     def read_by(self, release: Release) -> bool:
-        """Say whether a release reads them."""
+        """Return whether a version reads the keys."""
         return self.since <= release and not self.gone_in(release)
 
     def gone_in(self, release: Release) -> bool:
-        """Say whether a release no longer reads them."""
+        """Return whether the keys are removed in a version."""
         return self.until is not None and self.until <= release
 
 
@@ -64,11 +63,11 @@ _ENTRY = "enabled bind-address database retention-policy batch-size batch-pendin
 
 TABLE = (
     Keys("", "reporting-disabled"),
-    # Before, the one of [meta] counts, which is :8088 unless it is set (influxdata/influxdb v0.11.1 cmd/influxd/run/server.go).
+    # Earlier versions use that of [meta], :8088 by default (influxdata/influxdb v0.11.1 cmd/influxd/run/server.go).
     Keys("", "bind-address", since=(0, 12)),
     Keys("", "hostname join", since=(0, 11), until=(1, 0), gone=_NO_CLUSTER),
     Keys("meta", "dir retention-autocreate logging-enabled"),
-    Keys("meta", "bind-address", until=(0, 12), gone="the bind-address at the top of the file counts", moved_to=""),
+    Keys("meta", "bind-address", until=(0, 12), gone="the top-level bind-address replaces it", moved_to=""),
     Keys(
         "meta",
         "enabled http-bind-address https-enabled https-certificate election-timeout heartbeat-timeout leader-lease-timeout"
@@ -163,7 +162,7 @@ TABLE = (
     ),
     Keys("http", "max-row-limit", since=(0, 12)),
     Keys("http", "https-private-key max-connection-limit shared-secret realm", since=(1, 0)),
-    # Up to 1.0 the pages are served whatever it says (influxdata/influxdb v1.0.2 services/httpd/handler.go).
+    # Up to 1.0 the pages are served regardless (influxdata/influxdb v1.0.2 services/httpd/handler.go).
     Keys("http", "pprof-enabled", since=(1, 1)),
     Keys("http", "unix-socket-enabled bind-socket", since=(1, 1)),
     Keys("http", "max-body-size", since=(1, 4)),
@@ -174,7 +173,7 @@ TABLE = (
     Keys("http", "flux-enabled access-log-status-filters", since=(1, 7)),
     Keys("http", "flux-log-enabled", since=(1, 7, 3)),
     Keys("http", "ping-auth-enabled pprof-auth-enabled", since=(1, 7, 9)),
-    # 1.8 knows it and does not heed it (influxdata/influxdb v1.8.10 services/httpd/handler.go).
+    # 1.8 parses this key but ignores it (influxdata/influxdb v1.8.10 services/httpd/handler.go).
     Keys("http", "prom-read-auth-enabled", since=(1, 9)),
     Keys("http", "flux-testing", since=(1, 11)),
     Keys("http", "https-insecure-certificate user-query-bytes-enabled", since=(1, 12, 3)),
@@ -209,7 +208,7 @@ BY_PLACE = {(row.section, name): row for row in TABLE for name in row.names.spli
 
 @dataclass(frozen=True)
 class DefaultChange:
-    """A default that is another one from a release on. An old value of None means that there was no such limit."""
+    """A default that changes in a version. An old value of None means that there was no such limit."""
 
     place: Place
     release: Release
@@ -243,7 +242,7 @@ DEFAULT_CHANGES = (
     DefaultChange(
         ("data", "compact-full-write-cold-duration"), (1, 1), "24h", "4h", "idle shards are compacted sooner"
     ),
-    DefaultChange(("http", "max-row-limit"), (1, 2, 2), 10000, 0, "answers are no longer cut off"),
+    DefaultChange(("http", "max-row-limit"), (1, 2, 2), 10000, 0, "query results are no longer truncated"),
     DefaultChange(
         ("", "bind-address"), (1, 3), ":8088", "127.0.0.1:8088", "backups are possible from the node itself only"
     ),
@@ -253,7 +252,7 @@ DEFAULT_CHANGES = (
         (1, 12, 3),
         True,
         False,
-        "with HTTPS, it does not start where others than the owner can read the private key",
+        "with HTTPS, the server does not start if anyone but the owner can read the private key",
     ),
     DefaultChange(
         ("http", "max-body-size"), (1, 4), None, 25000000, "larger write requests are refused with status 413"
@@ -262,15 +261,12 @@ DEFAULT_CHANGES = (
 
 
 def services(release: Release) -> dict[str, dict[Place, Any]]:
-    """Return what a release from 1.0 on listens with unless its configuration says otherwise, by section.
-
-    Those of LISTENERS are not among them: they are off.
-    """
+    """Return the default listeners of 1.0 or later, by section. LISTENERS are disabled by default and left out."""
     known = {
         "": (True, backup_address(release)),
         "http": (True, ":8086"),
         "admin": (False, ":8083"),
-        # Off, say the programs of 1.4 to 1.6; on, say their samples.
+        # The binaries of 1.4 to 1.6 default to off, but their sample files say on.
         "ifql": (True, ":8082"),
     }
     return {
@@ -281,12 +277,12 @@ def services(release: Release) -> dict[str, dict[Place, Any]]:
 
 
 def backup_address(release: Release) -> str:
-    """Return where a release answers backups unless its configuration says otherwise."""
+    """Return a version's default bind address for backups."""
     return ":8088" if release < (1, 3) else "127.0.0.1:8088"
 
 
 def find(place: Place) -> Keys | None:
-    """Return which releases read a key; None where the table does not know it."""
+    """Return the table row of a key, or None."""
     section, _key = place
     return BY_PLACE.get((section, "") if section in FREE_SECTIONS else place)
 
@@ -297,11 +293,11 @@ def variable(place: Place) -> str:
 
 
 def home(place: Place) -> Place:
-    """Return where the releases from 1.0 on look for a key."""
+    """Return a key's section and name in 1.0 and later."""
     row = find(place)
     return place if row is None or row.moved_to is None else (row.moved_to, place[1])
 
 
 def default_changes(source: Release, target: Release) -> list[DefaultChange]:
-    """Return the defaults that are others in the target release than in the source release."""
+    """Return the defaults that differ between two versions."""
     return [one for one in DEFAULT_CHANGES if source < one.release <= target]

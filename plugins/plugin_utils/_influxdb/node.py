@@ -22,27 +22,27 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import p
 Facts = Mapping[str, Any]
 
 UNKNOWN = "1.8.10"
-"""The release whose defaults count for a server until it was asked, where no package says which one it is."""
+"""The version whose defaults apply until the package or the server reports one."""
 
 
 SHARDS = ("formats", "b1", "tsi1", "others", "elsewhere", "misread", "data_bytes", "wal_bytes", "meta_bytes", "shards")
-"""What influxdb_shard_info sees that the checks and the backup have to know."""
+"""The results of influxdb_shard_info that the checks and the backup use."""
 
 
 SWAP_ID = swap_id("influxdb", "influxdb_metastore")
-"""How a swap of an InfluxDB node is named: PATH-FROM-TO."""
+"""Matches the id of an upgrade: PATH-FROM-TO."""
 
 
 REVIVAL = "revive-"
-"""How a swap is named that brings an old release up again, with the release after it."""
+"""Prefix of the id of a swap that reinstalls the old version over a failed manual upgrade."""
 
 
 RAFT_BEFORE = (0, 12)
-"""The release from which on the metastore is in meta.db; before, it is in raft.db."""
+"""The first version that uses meta.db instead of raft.db."""
 
 
 def config_path(look: Facts, packaged: str = influxdb_settings.PACKAGED_PATH) -> str:
-    """Return the path of the configuration that the node's service reads, from what node_info saw; packaged is where it is by default."""
+    """Return the path of the service's configuration, given the result of node_info and the default path."""
     served = [process["args"] for process in look["processes"] if process["service"]]
     return influxdb_settings.config_path(
         served[0] if served else [], look["service"].get("exec") or "", look["environment"], packaged
@@ -50,10 +50,10 @@ def config_path(look: Facts, packaged: str = influxdb_settings.PACKAGED_PATH) ->
 
 
 def configured(look: Facts, config: Facts, path: str) -> dict[str, Any]:
-    """Return what node_info saw, with the configuration at path and the settings in force.
+    """Add the effective settings to the result of node_info. config is a slurp result.
 
-    config is the result of slurp. settings is None, and config_error says why, where the file cannot be used.
-    version is the one of the package until the server itself is asked, and the former one where a swap was interrupted.
+    If the file is unusable, settings is None and config_error has the reason. version is the package's, or the source version of
+    an interrupted swap.
     """
     resume = unfinished(look, SWAP_ID)
     version = resume["source"] if resume else look["package"].get("upstream") or ""
@@ -73,34 +73,32 @@ def configured(look: Facts, config: Facts, path: str) -> dict[str, Any]:
     return node
 
 
-def served_from(node: Facts, folders: Facts, answer: Facts) -> bool:
-    """Say whether the node's configuration names the folders that influxdb_node_info looked at.
+def served_from(node: Facts, folders: Facts, info: Facts) -> bool:
+    """Return whether the directory scan of influxdb_node_info can be reused.
 
-    It did so before the server was asked. One that held nothing may have made its first shard since: look again.
+    It must cover the configured directories, and must not predate the server's first shard.
     """
     named = {part: node["settings"][f"{part}_dir"] for part in ("meta", "data", "wal")}
     seen = {part: owner["path"] for part, owner in folders.get("owners", {}).items()}
-    return seen == named and bool(folders["shards"] or not answer.get("shards"))
+    return seen == named and bool(folders["shards"] or not info.get("shards"))
 
 
-def asked(node: Facts, answer: Facts | None, shards: Facts | None, old: str, wishes: Facts) -> dict[str, Any]:
-    """Return the node with what its server answered and what lies in its folders, as the checks read it.
+def asked(node: Facts, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> dict[str, Any]:
+    """Add the results of influxdb_info and influxdb_shard_info to the node. Either may be None or a failure.
 
-    answer is the result of influxdb_info, failed or not, and None where the server was not asked; shards that of
-    influxdb_shard_info, None where the folders are not known. old is the release of fleet_rollback_package, "" without
-    one. wishes are backup_kind and convert_shards.
+    old is the version of fleet_rollback_package, or "". options holds backup_kind and convert_shards.
     """
-    server = answer if answer and "version" in answer else None
-    known: dict[str, Any] = {**wishes, "server": server}
+    server = info if info and "version" in info else None
+    known: dict[str, Any] = {**options, "server": server}
     files = (shards or {}).get("metastore") or {"raft": False, "meta": False, "peers": []}
     known.update(raft_db=files["raft"], meta_db=files["meta"], peers=files["peers"])
-    known["trap"] = {} if server else _trap(node, known, old)
+    known["trap"] = {} if server else _installed_over_raft(node, known, old)
     if known["trap"]:
         known["version"] = old
     known["api"] = {
         "reached": bool(server),
-        "reason": (answer or {}).get("reason"),
-        "message": (answer or {}).get("msg"),
+        "reason": (info or {}).get("reason"),
+        "message": (info or {}).get("msg"),
     }
     if server:
         known["version"] = server["version"]
@@ -114,37 +112,37 @@ def asked(node: Facts, answer: Facts | None, shards: Facts | None, old: str, wis
     return {**node, **known}
 
 
-def _trap(node: Facts, known: Facts, old: str) -> dict[str, str]:
-    """Say which release was installed over the raft.db of an older one, if the package of that one is at hand; else {}.
+def _installed_over_raft(node: Facts, known: Facts, old: str) -> dict[str, str]:
+    """Describe a newer version that was installed over raft.db, if the old package is available; otherwise return {}.
 
-    A node on which bringing up the old release was begun and did not end is in the trap as well.
+    An interrupted reinstallation of the old version counts too.
     """
     swap = node["state"].get("swap") or {}
     begun = str(swap.get("id") or "").startswith(REVIVAL) and swap.get("outcome") != "swapped"
-    sprung = (
+    blocked = (
         known["raft_db"] and not known["meta_db"] and bool(node["version"]) and (begun or not has_raft(node["version"]))
     )
-    return {"installed": node["version"], "swap": f"{REVIVAL}{old}"} if sprung and has_raft(old) else {}
+    return {"installed": node["version"], "swap": f"{REVIVAL}{old}"} if blocked and has_raft(old) else {}
 
 
 def asked_for_names(node: Facts) -> list[str]:
-    """Return what has to be asked in addition of a release that forgets measurements by their names."""
+    """Return the extra gather items for versions that hide some measurements after a restart."""
     return ["measurements"] if node["version"] and release(node["version"]) < NAMES_KEPT_SINCE else []
 
 
-def asked_again(node: Facts, answer: Facts) -> dict[str, Any]:
-    """Return the node with what its server answered now; where it did not answer, as it was."""
-    return {**node, "server": answer} if "version" in answer else dict(node)
+def asked_again(node: Facts, info: Facts) -> dict[str, Any]:
+    """Update the node with a new result of influxdb_info, unless the query failed."""
+    return {**node, "server": info} if "version" in info else dict(node)
 
 
-def why_not(answer: Facts, wanted: str) -> str:
-    """Return why the result of influxdb_info is no answer of the release that is wanted, empty where it is one."""
-    if "version" not in answer:
-        return f"The server does not answer as it should: {answer.get('msg') or 'no reason was given'}"
-    found = answer["version"]
-    return "" if found == wanted else f"The server says that it is {found}. Expected: {wanted}."
+def why_not(info: Facts, wanted: str) -> str:
+    """Return an error unless the result of influxdb_info reports the wanted version; otherwise ""."""
+    if "version" not in info:
+        return f"The server does not respond correctly: {info.get('msg') or 'no reason was given'}"
+    found = info["version"]
+    return "" if found == wanted else f"The server reports version {found}. Expected: {wanted}."
 
 
 def has_raft(version: str) -> bool:
-    """Say whether a release keeps its metastore in raft.db, which later ones do not read."""
+    """Return whether a version keeps its metastore in raft.db."""
     return bool(version) and release(version) < RAFT_BEFORE

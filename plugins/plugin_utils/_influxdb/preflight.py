@@ -19,17 +19,17 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import p
 Facts = Mapping[str, Any]
 
 AT_TARGET = ("api", "service", "process", "metastore", "config")
-"""The beginnings of the checks that matter on a node that has the target already: is it well?"""
+"""Id prefixes of the health checks, for a node that already runs the target."""
 
 
-OF_ANY = ("api", "service", "process", "package", "config")
-"""The beginnings of the checks that do not ask which release runs."""
+VERSION_INDEPENDENT = ("api", "service", "process", "package", "config")
+"""Id prefixes of the checks that do not depend on the version."""
 
 
 LOST = "metastore-lost"
 
 
-WHILE_IT_IS_DOWN = (
+SYMPTOMS = (
     "service-not-running",
     "package-mismatch",
     "api-credentials",
@@ -37,28 +37,25 @@ WHILE_IT_IS_DOWN = (
     "api-unreachable",
     "api-off",
 )
-"""What is found of every node whose server cannot start. It is looked for again when the old release serves."""
+"""Findings of any server that cannot start. These checks are repeated once the old version runs."""
 
 
-def preflight(node: Facts, target: str, offer: Facts, merged: Facts, way_back: Facts) -> list[dict[str, str]]:
-    """Return every finding about a node.
+def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[dict[str, str]]:
+    """Return all findings for a node.
 
-    offer is the result of fleet_package or node_package_info for the new release, merged that of influxdb_config,
-    way_back that of node_package or fleet_package for the old release.
-
-    A node that runs the target is only asked whether it is well; one whose change was interrupted is asked nothing,
-    because its service may be down: what is left of the change decides.
+    offer describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
+    change skips the checks, because its service may be down.
     """
     if node["resume"]:
         return _resumable(node["resume"], target)
     if node["trap"]:
-        facts = {**node, "rollback": _way_back(node, way_back), "config_findings": []}
-        return _without_effects(check(facts, target))
-    if parse(node["version"]) is None:  # the planner refuses it; what could be said of a release would be a guess
-        return _without_effects(check(node, target, OF_ANY))
+        facts = {**node, "rollback": _rollback_source(node, rollback_package), "config_findings": []}
+        return _without_symptoms(check(facts, target))
+    if parse(node["version"]) is None:  # the planner refuses an unknown version
+        return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
     if same(node["version"], target):
-        return _without_effects(check(node, target, AT_TARGET)) + index_findings(node, target)
-    known: dict[str, Any] = {"rollback": _way_back(node, way_back)}
+        return _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target)
+    known: dict[str, Any] = {"rollback": _rollback_source(node, rollback_package)}
     if "findings" in merged:
         known["config_findings"] = merged["findings"]
     elif merged.get("skipped"):
@@ -68,35 +65,35 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, way_back: F
     return [
         *of_repositories(offer),
         *of_restart(node["service"]),
-        *_would_fail(node),
-        *_without_effects(check({**node, **known}, target)),
+        *_restart_findings(node),
+        *_without_symptoms(check({**node, **known}, target)),
         *index_findings(node, target),
     ]
 
 
-def _without_effects(findings: list[dict[str, str]]) -> list[dict[str, str]]:
-    """Return the findings without those that a sprung trap explains: they would lead away from it."""
+def _without_symptoms(findings: list[dict[str, str]]) -> list[dict[str, str]]:
+    """Drop the findings that are only symptoms of a newer version installed over raft.db."""
     if not {"metastore-trap", "metastore-raft"} & {one["id"] for one in findings}:
         return findings
-    return [one for one in findings if one["id"] not in WHILE_IT_IS_DOWN]
+    return [one for one in findings if one["id"] not in SYMPTOMS]
 
 
 def with_copies(findings: Sequence[Mapping[str, str]], found: Facts) -> list[dict[str, str]]:
-    """Return the findings, lost metadata with what was found (the result of find) that may be a copy of it."""
+    """Add possible copies of the metastore, a result of find, to the finding metastore-lost."""
     paths = [one["path"] for one in found["files"]]
     copies = (
-        f". Copies of metadata may be: {', '.join(paths[:5])}" if paths else ". No copy of it was found on this machine"
+        f". Possible copies of the metadata: {', '.join(paths[:5])}" if paths else ". No copy was found on this node"
     )
     return [{**one, "message": one["message"] + copies} if one["id"] == LOST else dict(one) for one in findings]
 
 
 def rehearsed(start: Facts) -> str:
-    """Return what the result of influxdb_rehearsal has against a configuration, without secrets; empty if nothing."""
+    """Return the error or deprecation from influxdb_rehearsal with secrets masked, or ""."""
     return mask(start.get("problem") or start.get("deprecated") or "")
 
 
-def _would_fail(node: Facts) -> list[dict[str, str]]:
-    """Return the finding where the running release would not come up again. A rehearsal was not made of every node."""
+def _restart_findings(node: Facts) -> list[dict[str, str]]:
+    """Return a finding if the test start of the running version failed."""
     problem = mask((node.get("rehearsal") or {}).get("problem") or "")
     if not problem:
         return []
@@ -104,8 +101,8 @@ def _would_fail(node: Facts) -> list[dict[str, str]]:
         finding(
             "restart-fails",
             "error",
-            f"influxd {node['version']} runs, and would not start again with {node['config_path']}, tried on empty folders: {problem}",
-            "mend what the message names, for a way back would end there; then run again",
+            f"influxd {node['version']} runs, but would not start again with {node['config_path']} (tested without data): {problem}",
+            "fix this error, which would also break a rollback, and run again",
         )
     ]
 
@@ -117,13 +114,13 @@ def _resumable(resume: Facts, target: str) -> list[dict[str, str]]:
         finding(
             "swap-unfinished",
             "error",
-            f"An upgrade of this node from {resume['source']} to {resume['target']} began and did not end",
+            f"An upgrade of this node from {resume['source']} to {resume['target']} was interrupted",
             f"finish it (fleet_target_version={resume['target']}), or undo it with the playbook dbfleet.upgrade.recover",
         )
     ]
 
 
-def _way_back(node: Facts, package: Facts) -> dict[str, Any]:
+def _rollback_source(node: Facts, package: Facts) -> dict[str, Any]:
     if "source" not in package:
         return {"available": False, "source": "", "reason": str(package.get("msg") or "")}
     if not same(str(package.get("version") or ""), node["version"]):

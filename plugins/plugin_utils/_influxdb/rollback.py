@@ -47,27 +47,24 @@ def _unverified(node: Facts) -> dict[str, Any]:
 
 
 def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[dict[str, str]]:
-    """Return the finding about metadata that was made since the upgrade: the old release goes on with that of before.
-
-    before and now are results of influxdb_metastore_info.
-    """
-    made = [thing for thing in _things(now) if thing not in _things(before)]
-    if not made:
+    """Return a finding for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
+    created = [item for item in _objects(now) if item not in _objects(before)]
+    if not created:
         return []
-    more = f" and {len(made) - 5} more" if len(made) > 5 else ""
+    more = f" and {len(created) - 5} more" if len(created) > 5 else ""
     return [
         finding(
             "metadata-since",
             "blocker",
-            f"Since the upgrade there are: {', '.join(made[:5])}{more}. {source} goes on with the metadata from before it",
-            "save what is needed of it first, for example with influx_inspect export; then put metadata-since into fleet_accept."
-            " Shards that are new are moved beside the data folder (.dbfleet-aside)",
+            f"Created since the upgrade: {', '.join(created[:5])}{more}. A rollback to {source} restores the earlier metadata",
+            "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
+            " New shards are moved beside the data directory (.dbfleet-aside)",
         )
     ]
 
 
-def _things(metadata: Facts) -> list[str]:
-    """Return everything that a metastore knows by name, and its shards by number; the server's own database is nobody's."""
+def _objects(metadata: Facts) -> list[str]:
+    """List the objects in a metastore, except those of _internal."""
     found = [f"user {user['name']}" for user in metadata["users"]]
     for database in metadata["databases"]:
         name = database["name"]

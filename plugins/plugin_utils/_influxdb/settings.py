@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a running influxd goes by: its configuration file, overridden by its environment, over its release's defaults."""
+"""Computes the effective settings of influxd from its defaults, configuration file and environment."""
 
 from __future__ import annotations
 
@@ -30,20 +30,20 @@ _ADDRESS = re.compile(
 
 @dataclass(frozen=True)
 class Address:
-    """Where a server listens, as Go's net.Listen understands it. An IPv6 address has no brackets here."""
+    """A bind address as Go's net.Listen reads it. IPv6 hosts have no brackets."""
 
     host: str
     port: int
 
     @classmethod
     def of(cls, bind: str, what: str) -> Address:
-        """Read a bind-address; what names it in errors."""
+        """Parse a bind address. ``what`` labels it in errors."""
         match = _ADDRESS.fullmatch(bind)
         port = _port(match["port"]) if match else 0
         if match is None or not 0 < port < 65536:
             raise FleetError(
-                f"{what} is {bind!r}, which says no host and port",
-                "an address such as 127.0.0.1:8086, :8086, or [::1]:8086 with the brackets of IPv6",
+                f"{what} is {bind!r}, which is not a host and port",
+                "an address such as 127.0.0.1:8086, :8086 or [::1]:8086",
                 "correct it in the configuration",
             )
         return cls(match["bare"] or match["host"] or "", port)
@@ -53,16 +53,16 @@ class Address:
 
     @property
     def everywhere(self) -> bool:
-        """Whether it listens on every address of the node. Go takes 0.0.0.0 and [::] for the same, IPv4 and IPv6."""
+        """Whether this is a wildcard address. In Go, 0.0.0.0 and [::] both cover IPv4 and IPv6."""
         return not self.host or _is(self.host, "is_unspecified")
 
     @property
     def near(self) -> Address:
-        """The address under which a program on the node reaches the server."""
+        """The address that a local client connects to."""
         return Address("127.0.0.1", self.port) if self.everywhere else self
 
     def within(self, other: Address) -> bool:
-        """Say whether nobody reaches this address from the network who did not reach the other one."""
+        """Return whether this address is no more exposed to the network than the other."""
         if self.host == "localhost" or _is(self.host, "is_loopback"):
             return True
         return self.port == other.port and (other.everywhere or self.host == other.host)
@@ -76,7 +76,7 @@ def _is(host: str, what: str) -> bool:
 
 
 def _port(text: str) -> int:
-    """Return the number of a port, which may have a name, such as http-alt; 0 where there is none of that name."""
+    """Resolve a port number or service name. Return 0 if it is unknown."""
     try:
         return int(text) if text.lstrip("+").isdigit() else socket.getservbyname(text.lower(), "tcp")
     except OSError:
@@ -88,9 +88,8 @@ def config_path(
 ) -> str:
     """Return the path of the configuration file that influxd reads.
 
-    args: the arguments of the running process; where there is none, unit_exec is read instead: the start command of the
-    service as its unit says it, in which variables such as $INFLUXD_OPTS are looked up in environment. Then comes
-    $INFLUXDB_CONFIG_PATH, then the packaged place. The last -config counts, as in Go's flag package.
+    The sources are the process's args (without a process, unit_exec with its variables expanded), then INFLUXDB_CONFIG_PATH, then
+    the default. As in Go, the last -config wins.
     """
     said = _from_args(args) if args else _from_command(unit_exec, environment)
     return said or environment.get("INFLUXDB_CONFIG_PATH") or packaged
@@ -113,11 +112,9 @@ def _from_command(command: str, environment: Mapping[str, str]) -> str:
 def settings(
     text: str, environment: Mapping[str, str], version: str, what: str = "The configuration"
 ) -> dict[str, Any]:
-    """Return what influxd of this version goes by.
+    """Return the effective settings, with addresses as a local client uses them.
 
-    text is the configuration file, environment the variables of the process; INFLUXDB_* override the file, as
-    INFLUXDB_HTTP_BIND_ADDRESS does. host, port, and address, which is both, are those under which a program on the node reaches
-    the service. what names the file in errors.
+    text is the configuration file, and ``what`` labels it in errors.
     """
     look = Lookup(parse(text.removeprefix(MARK), what), environment, release(version))
     certificate = look.text(("http", "https-certificate"), "/etc/ssl/influxdb.pem")
@@ -138,7 +135,7 @@ def settings(
 
 
 class Lookup:
-    """One value: of the environment, else of the file, else the default."""
+    """Looks up a setting in the environment, then the file, then the defaults."""
 
     def __init__(self, document: Mapping[str, Any], environment: Mapping[str, str], release: Release) -> None:
         self._document = document
@@ -146,11 +143,11 @@ class Lookup:
         self.release = release
 
     def text(self, place: Place, default: str) -> str:
-        """Return a text."""
+        """Return a string setting."""
         return str(self._value(place, default, str, str))
 
     def flag(self, place: Place, default: bool) -> bool:
-        """Return whether something is on."""
+        """Return a boolean setting."""
         return bool(self._value(place, default, bool, _flag))
 
     def _value(self, place: Place, default: Any, kind: type, read: Callable[[str], Any]) -> Any:
@@ -168,7 +165,7 @@ class Lookup:
 
 
 def _fold(table: Any) -> dict[str, Any]:
-    """Return a table with lower-case keys: influxd finds Bind-Address as well."""
+    """Lower-case the keys of a table, because influxd ignores their case."""
     return {str(key).lower(): plain(value) for key, value in table.items()} if isinstance(table, Mapping) else {}
 
 
@@ -182,16 +179,13 @@ def _flag(value: str) -> bool:
 
 
 def _rpc_bind(look: Lookup) -> str:
-    """Return the address of the service that answers backups.
-
-    0.10 and 0.11 take the one of [meta] unless it is empty (influxdata/influxdb v0.10.3 cmd/influxd/run/server.go).
-    """
+    """Return the bind address of the backup service. 0.10 and 0.11 prefer that of [meta] (v0.10.3 cmd/influxd/run/server.go)."""
     old = look.text(("meta", "bind-address"), ":8088") if look.release < (0, 12) else ""
     return old or look.text(("", "bind-address"), keys.backup_address(look.release))
 
 
 def reached(bind: str, what: str) -> dict[str, Any]:
-    """Return host, port, and address, which is both, under which a program on the node reaches a server that listens there."""
+    """Return host, port and host:port for a local client of a bind address."""
     near = Address.of(bind, what).near
     return {"host": near.host, "port": near.port, "address": str(near)}
 

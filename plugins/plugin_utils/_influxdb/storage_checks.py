@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks of what lies on an InfluxDB node's disk: shards in old formats, indexes, owners, metadata that no release reads."""
+"""Preflight checks of an InfluxDB node's files: shard formats, indexes, ownership and the metastore."""
 
 from __future__ import annotations
 
@@ -10,11 +10,12 @@ import re
 from collections.abc import Callable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Check, Facts, Target, numbered, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Check, Facts, Target, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 LEFTOVER = re.compile(r"/[0-9]+\.tsm$")
-"""What influx_tsm calls a shard until it is whole."""
+"""Suffix of a shard that influx_tsm is still writing."""
 
 FORGOTTEN = re.compile("[ ,]")
 
@@ -32,11 +33,11 @@ def _told_of_old_shards(node: Facts, target: Target) -> str | None:
     counts = {name: int(formats.get(name) or 0) for name in ("b1", "bz1")}
     if not any(counts.values()):
         return None
-    told = " and ".join(f"{numbered(count, 'shard')} in {name} format" for name, count in counts.items() if count)
+    summary = " and ".join(f"{plural(count, 'shard')} in {name} format" for name, count in counts.items() if count)
     where = node["shards"].get("b1") or ()
     return (
-        f"The data folder holds {told}, {_old_bytes(node):,} bytes{': ' + some(where) if where else ''}. {target.version} opens tsm1"
-        " only: it starts, logs a line and answers queries without their data; a backup does not hold them either"
+        f"The data directory holds {summary}, {_old_bytes(node):,} bytes{': ' + some(where) if where else ''}. {target.version} opens tsm1"
+        " only: it would start and serve queries without their data. Backups omit them too"
     )
 
 
@@ -48,7 +49,7 @@ def _room(node: Facts, target: Target) -> str | None:
     needed, free = _old_bytes(node), int(node["shards"]["data_free"])
     if not node["convert_shards"] or needed <= free:
         return None
-    return f"The converted shards may need {needed:,} bytes beside their former files, and {free:,} are free in the data folder"
+    return f"The converted shards may need {needed:,} bytes beside the original files, and {free:,} are free in the data directory"
 
 
 def _interrupted(node: Facts, target: Target) -> str | None:
@@ -56,8 +57,8 @@ def _interrupted(node: Facts, target: Target) -> str | None:
     if not left or node["convert_shards"]:
         return None
     return (
-        f"{numbered(len(left), 'folder')} that an interrupted influx_tsm left: {some(left)}. Where the shard's own file is gone, its"
-        " data is in that folder, and no release looks there"
+        f"{plural(len(left), 'directory', 'directories')} left by an interrupted influx_tsm: {some(left)}."
+        " If a shard's original file is gone, its only data is there, and no version reads it"
     )
 
 
@@ -66,7 +67,7 @@ def _unknown_shards(node: Facts, target: Target) -> str | None:
     found = [one for one in node["shards"]["shards"] if one["format"] == "unknown"]
     where = some(f"{one['database']}/{one['policy']}/{one['id']}" for one in found)
     return (
-        f"{numbered(count, 'file')} in no known format where shards belong in the data folder: {where}"
+        f"{plural(count, 'file')} in no known format where shards belong in the data directory: {where}"
         if count
         else None
     )
@@ -75,20 +76,20 @@ def _unknown_shards(node: Facts, target: Target) -> str | None:
 def _elsewhere(node: Facts, target: Target) -> str | None:
     shards, server = node["shards"], node.get("server")
     if shards["elsewhere"]:
-        return f"The server has data open that a restart would not find where its configuration looks: {some(shards['elsewhere'])}"
+        return f"The server has data open that a restart would not find in the configured directories: {some(shards['elsewhere'])}"
     named = [one for one in server["shards"] if one["database"] != "_internal"] if server else []
-    if not named or _named(node):  # the server makes the folder anew for what it measures of itself, every ten seconds
+    if not named or _databases_on_disk(node):  # the server recreates the directory of _internal every ten seconds
         return None
-    return f"The server names {numbered(len(named), 'shard')}, and there is none in the folder that its configuration names"
+    return f"The server lists {plural(len(named), 'shard')}, but the configured data directory has none"
 
 
-def _nested(node: Facts, target: Target) -> str | None:
-    """Return what 0.10 to 1.0 take for a name and do not find again: they make the name a path (observed with 0.11.1)."""
+def _invalid_database_names(node: Facts, target: Target) -> str | None:
+    """Report database names that 0.10 to 1.0 accept but lose at a restart, because they use them as paths (observed with 0.11.1)."""
     named = {str(one["database"]) for one in (node.get("server") or {}).get("shards", ())}
     found = sorted(name for name in named if re.search(r"[/\\]", name) or name in (".", ".."))
     if not found:
         return None
-    return f"A restart would lose the data of {numbered(len(found), 'database')} whose name is no name of a folder: {some(found)}"
+    return f"A restart would lose the data of {plural(len(found), 'database')} whose name is not a valid directory name: {some(found)}"
 
 
 def _misread(node: Facts, target: Target) -> str | None:
@@ -96,8 +97,8 @@ def _misread(node: Facts, target: Target) -> str | None:
     if not found:
         return None
     return (
-        f"{node['version']} took the series file of a release from 1.5 on for shards, and hides real ones, others at each start, in"
-        f" {numbered(len(found), 'database')}: {some(found)}"
+        f"{node['version']} mistook the series file of 1.5 or later for shards, which hides different real shards at each start, in"
+        f" {plural(len(found), 'database')}: {some(found)}"
     )
 
 
@@ -109,8 +110,8 @@ def _forgotten(node: Facts, target: Target) -> str | None:
     if not hidden:
         return None
     return (
-        f"{node['version']} gives no answers for {numbered(len(hidden), 'measurement')} any more once it was restarted, for their names"
-        f" have a blank or a comma: {some(hidden)}. Nothing is lost, and later releases answer again"
+        f"After a restart, {node['version']} returns no data for {plural(len(hidden), 'measurement')}"
+        f" with a space or comma in the name: {some(hidden)}. Nothing is lost, and later versions serve the data again"
     )
 
 
@@ -119,7 +120,7 @@ def _tsi(node: Facts, target: Target) -> str | None:
     if not paths:
         return None
     return (
-        f"{numbered(len(paths), 'shard')} with a tsi1 index of 1.3: {some(paths)}. {target.version} cannot read it: it starts,"
+        f"{plural(len(paths), 'shard')} with a tsi1 index of 1.3: {some(paths)}. {target.version} cannot read it: it starts,"
         " logs 'incompatible tsi1 index MANIFEST' (influxdata/influxdb#9106) and does not serve the data of these shards"
     )
 
@@ -131,8 +132,8 @@ def _tsi_remedy(node: Facts, target: Target) -> str:
         else "buildtsi -datadir DATA -waldir WAL"
     )
     return (
-        "the index can be made again from the data: with the service stopped, remove the folder index of each of these shards,"
-        f" then either go on with the index in memory or run influx_inspect {tool} of the target release as the service's user"
+        "rebuild the index: with the service stopped, remove the index directory of each of these shards,"
+        f" then continue with the inmem index, or run influx_inspect {tool} of the target version as the service's user"
     )
 
 
@@ -146,7 +147,7 @@ def _ownership(part: str) -> Callable[[Facts, Target], str | None]:
         owner, user = node["owners"][part], node["service"]["user"]
         if int(owner["foreign"]):
             first = f", the first of them {owner['first_foreign']}" if owner.get("first_foreign") else ""
-            count = numbered(int(owner["foreign"]), "file")
+            count = plural(int(owner["foreign"]), "file")
             return f"{count} in {owner['path']} not owned by the service's user {user}{first}"
         if owner["user"] != user:
             return f"{owner['path']} belongs to {owner['user']}, the service runs as {user}"
@@ -169,8 +170,8 @@ def _cluster(node: Facts, target: Target) -> str | None:
     if len(peers) < 2:
         return None
     return (
-        f"The node is one of a cluster of {len(peers)} ({some(peers)}). Clusters of 0.10 and 0.11 have no way into a later"
-        " open source release"
+        f"The node belongs to a cluster of {len(peers)} ({some(peers)}). Clusters of 0.10 and 0.11 cannot be upgraded to a later"
+        " open source version"
     )
 
 
@@ -180,8 +181,8 @@ def _trapped(node: Facts, target: Target) -> str | None:
     return f"{node['trap']['installed']} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
 
 
-def _named(node: Facts) -> dict[str, set[str]]:
-    """Return the databases that lie on disk, with their policies."""
+def _databases_on_disk(node: Facts) -> dict[str, set[str]]:
+    """Return the databases on disk, with their retention policies."""
     named: dict[str, set[str]] = {}
     for shard in node["shards"]["shards"]:
         if shard["database"] != "_internal":
@@ -190,19 +191,15 @@ def _named(node: Facts) -> dict[str, set[str]]:
 
 
 def _lost(node: Facts, target: Target) -> str | None:
-    named, server = _named(node), node.get("server")
+    named, server = _databases_on_disk(node), node.get("server")
     known = {one["name"] for one in server["metadata"]["databases"]} if server else set()
     if not named or known & set(named) or (not server and (node["raft_db"] or node["meta_db"])):
         return None
-    told = "; ".join(f"{database} ({', '.join(sorted(policies))})" for database, policies in sorted(named.items()))
-    found = (
-        "There is no metadata"
-        if not server
-        else f"{node['version']} knows none of the databases whose data lies on its disk"
-    )
+    summary = "; ".join(f"{database} ({', '.join(sorted(policies))})" for database, policies in sorted(named.items()))
+    found = "There is no metadata" if not server else f"{node['version']} knows none of the databases on its disk"
     return (
-        f"{found}: raft.db or meta.db was removed or is that of another server. What lies on disk, with its policies: {told}."
-        " These points can be saved; users, grants, continuous queries, subscriptions and the lengths of policies are gone"
+        f"{found}: raft.db or meta.db was removed or belongs to another server. Databases (policies) on disk: {summary}."
+        " These points can be saved; users, grants, continuous queries, subscriptions and retention durations are lost"
     )
 
 
@@ -218,7 +215,7 @@ def _raft_left(node: Facts, target: Target) -> str | None:
     if not node["raft_db"] or release(node["version"]) < (0, 12):
         return None
     return (
-        f"{node['version']} is installed, and the metadata folder still holds the raft.db of 0.10 or 0.11, on which it does not"
+        f"{node['version']} is installed, and the meta directory still holds the raft.db of 0.10 or 0.11, on which it does not"
         " start. Nothing is lost as long as raft.db is there: do not delete it"
     )
 
@@ -230,7 +227,7 @@ STORAGE_CHECKS = (
         "shards are in the b1 or bz1 format",
         ("version", "shards.formats", "shards.shards"),
         _old_shards,
-        "set influxdb_convert_shards: true to have them converted while the service is stopped",
+        "set influxdb_convert_shards: true to convert them while the service is stopped",
         lambda node, target: target.release >= (0, 11),
     ),
     Check(
@@ -239,17 +236,17 @@ STORAGE_CHECKS = (
         "shards are in the b1 or bz1 format",
         ("version", "shards.formats", "shards.shards"),
         _shards_to_convert,
-        "this run converts them while the service is stopped; on slow disks, a quarter of an hour for each GB was seen"
-        " (influxdata/influxdb#5406), so see that fleet_swap_timeout is long enough",
+        "this run converts them while the service is stopped, which can take 15 minutes per GB on slow disks"
+        " (influxdata/influxdb#5406); check that fleet_swap_timeout is long enough",
         lambda node, target: target.release >= (0, 11),
     ),
     Check(
         "shards-room",
         "error",
-        "there is room for converted shards",
+        "there is disk space for converted shards",
         ("shards.formats", "shards.shards", "shards.data_free"),
         _room,
-        "make room there",
+        "free disk space there",
     ),
     Check(
         "shards-interrupted",
@@ -257,7 +254,7 @@ STORAGE_CHECKS = (
         "a conversion of shards was interrupted",
         ("shards.others",),
         _interrupted,
-        "set influxdb_convert_shards: true: what is whole is finished, and the rest is moved beside the data folder",
+        "set influxdb_convert_shards: true to adopt complete conversions and move the rest beside the data directory",
     ),
     Check(
         "shards-unknown",
@@ -265,23 +262,23 @@ STORAGE_CHECKS = (
         "all shards are in a known format",
         ("shards.formats", "shards.shards"),
         _unknown_shards,
-        "look at them and move them away if they are no shards",
+        "inspect them, and move them away if they are not shards",
     ),
     Check(
         "shards-elsewhere",
         "error",
-        "the data that is served lies where a restart would look for it",
+        "the served data is in the configured directories",
         ("shards.elsewhere",),
         _elsewhere,
-        "find out which folder holds the data (ls -l /proc/PID/fd), and let the configuration, the mounts or the links lead there"
+        "find the directory that holds the data (ls -l /proc/PID/fd), and point the configuration, mounts or links to it"
         " before the service is stopped for any reason",
     ),
     Check(
         "database-name",
         "blocker",
-        "the names of databases are names of folders",
+        "database names are valid directory names",
         ("api.reached",),
-        _nested,
+        _invalid_database_names,
         "while the server runs, copy the data into a database with another name (SELECT * INTO ... GROUP BY *), and drop this one",
     ),
     Check(
@@ -290,17 +287,17 @@ STORAGE_CHECKS = (
         "measurements keep their names over a restart",
         ("version",),
         _forgotten,
-        "nothing for the upgrade. Should the node go back to this release, it gives no answers for them until the next upgrade",
+        "nothing for the upgrade. After a rollback, they stay hidden until the next upgrade",
         lambda node, target: release(node["version"]) < NAMES_KEPT_SINCE,
     ),
     Check(
         "shards-hidden",
         "error",
-        "a newer release left its series files",
+        "a newer version left its series files",
         ("version", "shards.misread"),
         _misread,
-        "stop the service, move these folders away, and those of the same name in the data folder; start it, and see that all data"
-        " is there. What was written meanwhile may be in them",
+        "stop the service, move away these directories and their namesakes in the data directory, start it, and check the data."
+        " The moved directories may hold recent writes",
         lambda node, target: release(node["version"]) < (1, 5),
     ),
     Check(
@@ -316,7 +313,7 @@ STORAGE_CHECKS = (
         Check(
             f"ownership-{part}",
             "blocker",
-            f"the {part} folder belongs to the service's user",
+            f"the {part} directory belongs to the service's user",
             ("service.user", f"owners.{part}.path", f"owners.{part}.user", f"owners.{part}.foreign"),
             _ownership(part),
             _chown(part),
@@ -327,19 +324,19 @@ STORAGE_CHECKS = (
     Check(
         "metastore-raft",
         "error",
-        "the metadata is in a form that the release reads",
+        "the installed version can read the metastore",
         ("version", "raft_db"),
         _raft_left,
-        "give the package of the old release as fleet_rollback_package (0.11.1, or 0.10.3 if that ran before) and run again: the"
-        " old release is brought up first, and the upgrade begins there",
+        "set fleet_rollback_package to the old version's package (0.11.1, or 0.10.3 if that ran before) and run again: the"
+        " run starts the old version first and then upgrades it",
     ),
     Check(
         "metastore-trap",
         "warning",
-        "a newer release was installed over raft.db",
+        "a newer version was installed over raft.db",
         ("trap",),
         _trapped,
-        "this run first brings the release of fleet_rollback_package up again, and then upgrades from there",
+        "this run first starts the version in fleet_rollback_package and then upgrades it",
     ),
     Check(
         "metastore-lost",
@@ -347,8 +344,8 @@ STORAGE_CHECKS = (
         "the metadata is there",
         ("version", "raft_db", "shards.shards"),
         _lost,
-        "change nothing there. With a copy of the metadata folder from the machine's backups: put it back and run again. Without one:"
-        " install a 1.x elsewhere, make the databases and policies there, and carry the points over with influx_inspect export of"
+        "leave the data untouched. If you have a backup of the meta directory, restore it and run again. Otherwise"
+        " install 1.x elsewhere, create the databases and policies there, and move the points with influx_inspect export of"
         " 1.x, which needs no metadata",
     ),
     Check(
@@ -357,16 +354,16 @@ STORAGE_CHECKS = (
         "raft.db is there",
         ("version", "raft_db"),
         _gone,
-        "do not stop it. Save the metadata now (influxd backup FOLDER), copy the data folder, and put raft.db back from a backup of the"
-        " machine, or restore that backup with influxd restore -metadir of the same release",
+        "do not stop it. Save the metadata now (influxd backup DIRECTORY) and copy the data directory. Then restore raft.db from a"
+        " system backup, or restore the saved metadata with influxd restore -metadir of the same version",
     ),
     Check(
         "metastore-cluster",
         "error",
-        "the node is alone",
+        "the node is not in a cluster",
         ("peers",),
         _cluster,
-        "bring the data of the cluster into InfluxDB Enterprise with the vendor's help, or into a new server by export and import",
+        "migrate the cluster to InfluxDB Enterprise with the vendor's help, or to a new server by export and import",
     ),
 )
-"""In the order in which their findings are told."""
+"""In report order."""

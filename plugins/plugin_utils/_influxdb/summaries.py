@@ -20,7 +20,7 @@ Facts = Mapping[str, Any]
 
 
 def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, Any]:
-    """Return the node as the engine's planner reads it. package is the result of fleet_package."""
+    """Return the planner's input for a node. package is the result of fleet_package."""
     return {
         "product": "influxdb",
         "version": node["version"],
@@ -37,11 +37,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, A
 
 
 def disk_needed(node: Facts, package: Facts) -> int:
-    """Return the bytes that an upgrade takes below the state folder, at its peak.
-
-    The new package and its unpacked files, and as much again for the old one, which may have to be remade from its
-    installed files; and the backup.
-    """
+    """Return the peak size of the state directory: the backup, and both packages with their unpacked files."""
     if node["resume"]:
         return 0
     packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
@@ -54,7 +50,7 @@ def compared(before: Facts, result: Facts) -> dict[str, Any]:
 
 
 def config_summary(merged: Facts) -> dict[str, Any]:
-    """Return what the report says about the configuration; empty where it was not merged."""
+    """Return the report's configuration section, or {} without a merge."""
     if "diff" not in merged:
         return {}
     diff = merged["diff"]

@@ -12,8 +12,9 @@ from typing import Any
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, numbered
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 
 Facts = Mapping[str, Any]
 Findings = list[dict[str, str]]
@@ -117,7 +118,7 @@ def combined(by_snapshot: Facts, by_query: Facts, accept: Any) -> dict[str, Any]
         record.update({key: [*by_snapshot[key], *by_query.get(key, ())] for key in ("differences", "notes")})
         record["skipped"] = gaps(by_snapshot) + gaps(by_query)
         if by_query["differences"]:
-            record["sentence"] = numbered(len(record["differences"]), "difference")
+            record["sentence"] = plural(len(record["differences"]), "difference")
         elif gaps(by_query):
             record["sentence"] = record["sentence"].removeprefix("all ")
     if gaps(record):

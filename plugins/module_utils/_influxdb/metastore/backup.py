@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a backup of the metastore of a running 0.10 or 0.11 and proves that it holds everything, now.
+"""Backs up the metastore of a running 0.10 or 0.11, and verifies that the backup is complete and current.
 
-The server keeps its metastore in raft.db, which changes with every change of metadata and with nothing else: not with points that are
-written, with a backup or with a clean stop (observed with 0.11.1). So a backup is up to date as long as the digest of raft.db is the same.
+Only metadata changes modify raft.db; writes, backups and a clean stop do not (observed with 0.11.1). A backup is therefore
+current while the digest of raft.db is unchanged.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -46,13 +46,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 RAFT = "raft.db"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
-TOLD = 5
-"""So many differences are named in a message; all of them are returned."""
+MAX_LISTED = 5
+"""The most differences that a message lists. The result has all of them."""
 
 
 def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
-    """What influxdb_metastore_backup returns. clock: seconds since 1970."""
+    """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
     work = Backup(params, run_command, clock)
     kept = work.kept()
     if kept or check_mode:
@@ -61,11 +61,11 @@ def backup(params, run_command, clock, check_mode):
 
 
 NOTHING = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
-"""What is known of a backup that check mode predicts."""
+"""The result fields for a backup that check mode did not take."""
 
 
 class Backup(object):
-    """The backups in a folder: attempt-1, attempt-2 and so on, and a note of the last one that was proved."""
+    """A backup directory: attempt-1, attempt-2 and so on, and a record of the last verified attempt."""
 
     def __init__(self, params, run_command, clock):
         # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float]) -> None
@@ -78,7 +78,7 @@ class Backup(object):
 
     def kept(self):
         # type: () -> Optional[Dict[str, Any]]
-        """The proved backup, if raft.db is still what it was; proved again, as that costs nothing."""
+        """Verify and return the existing backup if raft.db is unchanged."""
         now = self._raft_digest()
         note = read_json(os.path.join(self.dest, MARKER))
         if note.get("raft_sha256") != now:
@@ -87,11 +87,11 @@ class Backup(object):
         content = content_of(path)
         if hashlib.sha256(content).hexdigest() != note["sha256"]:
             raise FleetError(
-                "{0} has changed since it was proved".format(plain(path)),
+                "{0} has changed since it was verified".format(plain(path)),
                 "sha256 " + note["sha256"],
-                "move {0} away, and a new backup is taken".format(plain(self.dest)),
+                "move {0} away and run again to take a new backup".format(plain(self.dest)),
             )
-        return self._result(note, self._proved(path, content, shards_on_disk(self.folders)))
+        return self._result(note, self._verified(path, content, shards_on_disk(self.folders)))
 
     def take(self):
         # type: () -> Dict[str, Any]
@@ -100,17 +100,17 @@ class Backup(object):
             if found:
                 return found
         raise FleetError(
-            "The metadata changed during each of {0} backups: raft.db was another one before than after".format(self.params["attempts"]),
+            "The metadata changed during every backup (attempts: {0})".format(self.params["attempts"]),
             "a moment without new databases, users or shards",
-            "run again, at a time when nothing creates or drops any, and not at midnight UTC, when new shards begin",
+            "run again when clients do not create or drop any; avoid midnight UTC, when new shards begin",
         )
 
     def _attempt(self, attempt):
         # type: (int) -> Optional[Dict[str, Any]]
-        """One backup in a folder of its own; None where the metadata changed meanwhile. What is not proved is removed."""
+        """Take one backup in a new directory. Return None if the metadata changed meanwhile. An unverified backup is removed."""
         started = self.clock()
         before = self._raft_digest()
-        folder = self._fresh_folder()
+        folder = self._new_directory()
         try:
             execute(self._command(folder), self.params["timeout"], self.run_command)
             path = sole_backup(folder)
@@ -118,8 +118,8 @@ class Backup(object):
             if self._raft_digest() != before:
                 remove_entry(folder)
                 return None
-            metastore = self._proved(path, content, on_disk)
-        except Exception:  # whatever it is, nothing is left that could be taken for a backup
+            metastore = self._verified(path, content, on_disk)
+        except Exception:  # never leave files that could pass for a backup
             remove_entry(folder)
             raise
         note = {
@@ -139,9 +139,9 @@ class Backup(object):
         """Without -database, influxd backs up the metastore alone."""
         return [self.params["program"], "backup", "-host", self.params["host"], folder]
 
-    def _fresh_folder(self):
+    def _new_directory(self):
         # type: () -> str
-        """What an interrupted attempt left stays where it is: a restore takes the last of all files in a folder."""
+        """Use a new directory, because a restore would pick up the files of an interrupted attempt."""
         make_folder(self.dest)
         taken = [int(found.group(1)) for found in map(ATTEMPT.match, os.listdir(self.dest)) if found]
         folder = os.path.join(self.dest, "attempt-{0}".format(max(taken + [0]) + 1))
@@ -151,24 +151,24 @@ class Backup(object):
     def _raft_digest(self):
         # type: () -> str
         if not os.path.isdir(self.folders[0]):
-            raise FleetError("There is no folder {0}".format(plain(self.folders[0])), "the server's data folder", "correct data_dir")
+            raise FleetError("There is no directory {0}".format(plain(self.folders[0])), "the server's data directory", "correct data_dir")
         if not os.path.isfile(self.raft):
             raise no_raft(self.raft, self.folders)
         return sha256(self.raft)
 
-    def _proved(self, path, content, on_disk):
+    def _verified(self, path, content, on_disk):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
-        """What the backup holds, after everything that the server shows and that lies on disk was found in it."""
+        """Parse the backup and check it against the server's metadata and the shards on disk."""
         metastore = parse(content, plain(path))
         expected = expected_shards(self.params["shards"], self.clock())
         wrong = differences(self.params["expect"], metastore)
         wrong += unknown_to_backup(expected, metastore) + unknown_on_disk(on_disk, metastore)
         if wrong:
             raise FleetError(
-                "{0} is not the metadata of this server: {1}".format(plain(path), "; ".join(wrong[:TOLD])),
-                "all that the server shows and that lies on its disk, and nothing else",
-                "ask the server again and run again: its metadata may have changed in between. If what lies on disk belongs to"
-                " nothing that the server knows, move it away first",
+                "{0} is not the metadata of this server: {1}".format(plain(path), "; ".join(wrong[:MAX_LISTED])),
+                "exactly the server's metadata, including every shard on disk",
+                "query the server and run again, because its metadata may have changed. If shards on disk are"
+                " unknown to the server, move them away first",
                 differences=wrong,
             )
         return metastore
@@ -181,30 +181,27 @@ class Backup(object):
 
 def sole_backup(folder):
     # type: (str) -> str
-    """The path of the one meta.NN in a folder.
-
-    A restore takes the last of meta.* in it, be it finished or not (cmd/influxd/restore/restore.go, unpackMeta).
-    """
+    """Return the only meta.NN in a directory. A restore takes the last meta.*, complete or not (restore.go, unpackMeta)."""
     names = sorted(name for name in os.listdir(folder) if name.startswith("meta.")) if os.path.isdir(folder) else []
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
         return os.path.join(folder, names[0])
     raise FleetError(
         "{0} holds {1}".format(plain(folder), ", ".join(plain(name) for name in names) or "no backup of the metastore"),
-        "one meta.NN and nothing else of that name, for a restore takes the last one, finished or not",
-        "take a new backup into a folder of its own",
+        "exactly one meta.NN, because a restore takes the last meta.* even if it is incomplete",
+        "take a new backup into an empty directory",
     )
 
 
 def no_raft(raft, folders):
     # type: (str, List[str]) -> FleetError
-    """Somebody may have followed the hint of newer releases to delete it, which "resets the database"."""
+    """Report a missing raft.db. The startup error of newer versions suggests deleting it."""
     named = sorted(named_on_disk(folders).items())
     told = "; ".join("{0} ({1})".format(name, ", ".join(policies)) for name, policies in named)
     return FleetError(
-        "There is no {0}, and so no metastore of 0.10 or 0.11 to back up. On disk lie the databases (policies): {1}".format(
+        "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}".format(
             plain(raft), told or "none"
         ),
         "the metastore of the running server",
-        "correct meta_dir; if the file was deleted, bring the folder back from a copy. Users, durations and queries are in no other file",
+        "correct meta_dir, or restore the directory from a backup. No other file holds the users, durations and queries",
         on_disk=dict(named),
     )

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether a metastore holds what the server shows and what lies on its disk.
+"""Checks a metastore against the server's metadata and the shards on disk.
 
-A metastore of before the last change is accepted by every release, and does worse than lose that change: the next new shards get numbers
-that lie on disk already, and a database answers with the points of another (observed with 1.4.3).
+Every version accepts a stale metastore. New shards then reuse ids that exist on disk, and one database serves the points of
+another (observed with 1.4.3).
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,7 +30,7 @@ try:
     Shard = Tuple[str, str, int]
     """Database, policy and number."""
     Facts = Dict[Tuple[str, ...], Dict[str, Any]]
-    """What (kind and names) -> what is to be known of it."""
+    """The properties of each object, by its kind and names."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,14 +42,14 @@ NANOSECONDS = {"h": 3600 * 10**9, "m": 60 * 10**9, "s": 10**9, "ms": 10**6, "us"
 
 def differences(shown, found):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """What the server shows (metadata of influxdb_info) and the metastore has not, or otherwise, or what only the metastore has."""
+    """List the differences between the metadata from influxdb_info and a metastore."""
     try:
         server = shown_facts(container_to_text(shown))
     except (KeyError, TypeError, AttributeError) as error:
         raise FleetError(
-            "The metadata to expect cannot be understood ({0!r})".format(error),
-            "what the module influxdb_info returns as metadata",
-            "pass it on as it is",
+            "The option expect cannot be understood ({0!r})".format(error),
+            "the metadata result of influxdb_info",
+            "pass that result unchanged",
         )
     backup = found_facts(container_to_text(found))
     return (
@@ -66,7 +66,7 @@ def _named(key):
 
 def _unequal(name, server, backup):
     # type: (str, Dict[str, Any], Dict[str, Any]) -> Iterator[str]
-    """None is what the server does not show: releases before 0.12 do not show the duration of shard groups."""
+    """Properties that the server does not report are None, such as the shard group duration before 0.12."""
     for key in sorted(server):
         if server[key] is not None and server[key] != backup[key]:
             pair = [to_native(u"{0}".format(side[key])) for side in (server, backup)]
@@ -133,7 +133,7 @@ def _add_users(facts, users):
 
 def nanoseconds(text):
     # type: (str) -> int
-    """168h0m0s in nanoseconds."""
+    """Convert a Go duration such as 168h0m0s to nanoseconds."""
     if not DURATION.match(text):
         raise FleetError("The duration {0} cannot be understood".format(to_native(text)), "a duration such as 168h0m0s")
     total = 0
@@ -143,12 +143,12 @@ def nanoseconds(text):
     return -total if text.startswith("-") else total
 
 
-# What lies on disk
+# Shards on disk
 
 
 def shards_on_disk(folders):
     # type: (List[str]) -> Set[Shard]
-    """The shards in a data folder and a WAL folder, whatever their format: DATABASE/POLICY/NUMBER."""
+    """List the shards of any format in the data and WAL directories."""
     return {
         (plain(database), plain(policy), int(number))
         for folder in folders
@@ -161,7 +161,7 @@ def shards_on_disk(folders):
 
 def named_on_disk(folders):
     # type: (List[str]) -> Dict[str, List[str]]
-    """Databases and policies as far as folders tell, where there is no metastore any more."""
+    """Derive the databases and policies from directory names."""
     found = {}  # type: Dict[str, Set[str]]
     for folder in folders:
         for database in _folders(folder):
@@ -176,9 +176,9 @@ def _folders(path):
 
 def unknown_on_disk(on_disk, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
-    """The shards on disk that the metastore does not know. It remembers deleted ones, whose files may lie there for a while."""
+    """List the shards on disk that the metastore lacks. Its deleted shards count as known."""
     missing = on_disk - shards_of(metastore, deleted=True)
-    return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" lies on disk, and is missing".format(shard) for shard in sorted(missing)]
+    return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is on disk, but missing from the backup".format(shard) for shard in sorted(missing)]
 
 
 def unknown_to_backup(expected, metastore):

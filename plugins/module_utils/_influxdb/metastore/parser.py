@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the metastore of InfluxDB 0.10-1.x: a backup of it (meta.NN), or the file meta.db of 0.12 and later.
+"""Parses the metastore of InfluxDB 0.10 to 1.x: a backup (meta.NN) or meta.db.
 
-What is read is read whole: unknown fields and any order are fine, everything else that is not as it has to be is an error. The restore of
-influxd is content with less; it takes a backup whose last part is cut off, and exits with 0 (observed with 1.4.3).
+Unknown fields and any field order are accepted; every other irregularity is an error. influxd restore is laxer and accepts a
+truncated backup (observed with 1.4.3).
 """
 
 from __future__ import absolute_import, division, print_function
@@ -31,7 +31,7 @@ MAGIC = 0x59590101  # services/snapshotter/service.go, BackupMagicHeader
 LENGTH = struct.Struct(">Q")
 VARINT, BYTES = 0, 2
 FIXED = {1: 8, 5: 4}
-"""Size of the kinds of protobuf fields that have one."""
+"""Sizes of the fixed-width protobuf wire types."""
 PRIVILEGES = ("NO PRIVILEGES", "READ", "WRITE", "ALL PRIVILEGES")
 """By their numbers, as SHOW GRANTS writes them (influxql/ast.go, Privilege.String)."""
 
@@ -41,19 +41,19 @@ ONE, MAYBE, MANY = "required", "optional", "repeated"
 
 def parse(content, name="The file"):
     # type: (bytes, str) -> Dict[str, Any]
-    """What a backup of the metastore (meta.NN) holds. name: of the file, for the message."""
+    """Parse a metastore backup. name labels it in errors."""
     return _told(name, lambda: _parse(content))
 
 
 def parse_metastore(message, name="The metastore"):
     # type: (bytes, str) -> Dict[str, Any]
-    """What the bare metastore holds: a meta.db, or the one in a backup. node is None, for it is not in there."""
+    """Parse a bare metastore, such as meta.db. The result's node is None."""
     return _told(name, lambda: _shape(_decoded(message), None))
 
 
 def load(path):
     # type: (str) -> Dict[str, Any]
-    """What the file holds: a meta.db if its name begins like that, a backup otherwise."""
+    """Parse a file: as a bare metastore if its name starts with meta.db, otherwise as a backup."""
     is_bare = os.path.basename(path).startswith("meta.db")
     return (parse_metastore if is_bare else parse)(content_of(path), to_native(to_bytes(path)))
 
@@ -67,19 +67,19 @@ def content_of(path):
         raise FleetError(
             "{0} cannot be read: {1}".format(to_native(to_bytes(path)), error.strerror),
             "a backup of the metastore, or a meta.db",
-            "see that the path is right, and run as root",
+            "check the path, and run as root",
         )
 
 
 def metastore_in(content):
     # type: (bytes) -> bytes
-    """The bare metastore in a backup; to be called after parse has accepted it."""
+    """Extract the bare metastore from a backup that parse() has accepted."""
     return _split(content)[0]
 
 
 def same_passwords(first, second):
     # type: (bytes, bytes) -> bool
-    """Do two bare metastores hold the same users with the same password hashes?"""
+    """Return whether two bare metastores have the same users and password hashes."""
     return password_hashes(first) == password_hashes(second)
 
 
@@ -91,7 +91,7 @@ def password_hashes(message):
 
 def shards_of(metastore, deleted=False):
     # type: (Dict[str, Any], bool) -> Set[Tuple[str, str, int]]
-    """Database, policy and number of the shards, with or without those of deleted groups: the folders of these may lie on disk still."""
+    """Return (database, policy, id) of each shard, optionally including deleted shard groups, which may still be on disk."""
     return {
         (database["name"], policy["name"], shard)
         for database in metastore["databases"]
@@ -104,7 +104,7 @@ def shards_of(metastore, deleted=False):
 
 def counts(metastore):
     # type: (Dict[str, Any]) -> Dict[str, int]
-    """How much of everything there is."""
+    """Count the objects of each type."""
     databases = metastore["databases"]
     policies = [policy for database in databases for policy in database["retention_policies"]]
     return {
@@ -123,22 +123,22 @@ def _told(name, read):
         return read()
     except ValueError as error:
         raise FleetError(
-            "{0} is no good metastore: {1}".format(name, error),
-            "a metastore that is whole to its last byte",
-            "take a new backup while the server still runs, and upgrade only when it has been proved",
+            "{0} is not a valid metastore: {1}".format(name, error),
+            "a complete, undamaged metastore",
+            "take and verify a new backup while the server still runs",
         )
 
 
 def _parse(content):
     # type: (bytes) -> Dict[str, Any]
-    """The server writes null for a node.json that it has not, which is so from 0.12 (observed with 1.3.9)."""
+    """From 0.12 there is no node.json, and the backup has null instead (observed with 1.3.9)."""
     message, node = _split(content)
     try:
         found = json.loads(node.decode("utf-8"))
     except ValueError:
         found = False
     if found is not None and not isinstance(found, dict):
-        raise ValueError("its last part, node.json, is no JSON object")
+        raise ValueError("its last part, node.json, is not a JSON object")
     return _shape(_decoded(message), found)
 
 
@@ -155,7 +155,7 @@ def _split(content):
     return content[16 : 16 + length], content[24 + length :]
 
 
-# The decoded messages as they are returned
+# Conversion of decoded messages to results
 
 
 def _shape(data, node):
@@ -201,7 +201,7 @@ def _policy(policy):
 
 def _group(group):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """No time is written as 0 (services/meta/data.go, MarshalTime)."""
+    """An unset time is stored as 0 (services/meta/data.go, MarshalTime)."""
     return dict(
         group,
         deleted_ns=group["deleted_ns"] or None,
@@ -223,7 +223,7 @@ def _user(user):
 
 def _unique(items, what):
     # type: (List[Dict[str, Any]], str) -> List[Dict[str, Any]]
-    """The items by name."""
+    """Order the items by name, and reject duplicates."""
     names = sorted(item["name"] for item in items)
     for name, following in zip(names, names[1:]):
         if name == following:
@@ -233,7 +233,7 @@ def _unique(items, what):
 
 def _check_numbers(what, numbers, highest):
     # type: (str, List[int], int) -> None
-    """Each number is given once, and the next one is the highest so far plus one (services/meta/data.go, CreateShardGroup)."""
+    """Ids must be unique and at most the stored maximum, which yields the next id (services/meta/data.go, CreateShardGroup)."""
     if len(set(numbers)) != len(numbers):
         raise ValueError("it has two {0} of the same number".format(what))
     if numbers and max(numbers) > highest:
@@ -245,7 +245,7 @@ def _check_numbers(what, numbers, highest):
 
 def _message(name, *rows):
     # type: (str, *Tuple[Any, ...]) -> Tuple[int, Callable[[bytes], Dict[str, Any]]]
-    """The kind of a field that is a message of these fields."""
+    """Return the field type for a nested message."""
     schema = [Field(number, key, kind[0], kind[1], count) for number, key, kind, count in rows]
     return BYTES, lambda message: _decode(message, name, schema)
 
@@ -274,7 +274,7 @@ def _counted(values, field, name):
 
 def fields(message):
     # type: (bytes) -> Iterator[Tuple[int, int, Any]]
-    """Numbers, kinds and values of a protobuf message: integers, or bytes."""
+    """Decode the number, wire type and value of each field of a protobuf message."""
     at, value = 0, None  # type: int, Any
     while at < len(message):
         key, at = _varint(message, at)
@@ -311,7 +311,7 @@ def _varint(message, at):
 
 def _signed(value):
     # type: (int) -> int
-    """An int64, in which times before 1970 are negative."""
+    """Decode an int64. Times before 1970 are negative."""
     return value - (1 << 64) if value >= 1 << 63 else value
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether an influxd works on a meta folder. In doubt it does: nobody may replace the metastore of a running server."""
+"""Detects an influxd that uses a meta directory. A process counts unless it certainly uses another one."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -29,7 +29,7 @@ SETTING = re.compile(r"^\s*dir\s*=\s*(?:\"([^\"]*)\"|'([^']*)')", re.MULTILINE)
 
 def refuse_running(meta, raft, proc="/proc"):
     # type: (str, str, str) -> None
-    """raft: the raft.db in the folder meta, which a running 0.10 or 0.11 keeps locked (bolt, flock)."""
+    """Fail if a server uses the directory. A running 0.10 or 0.11 holds a flock on raft.db."""
     running = users_of(meta, proc)
     if not running and not locked(raft):
         return
@@ -37,19 +37,19 @@ def refuse_running(meta, raft, proc="/proc"):
     raise FleetError(
         "influxd is running on {0}: {1}".format(plain(meta), "process " + named if named else "its raft.db is locked"),
         "a stopped server",
-        "stop the service, and see that nothing starts it again",
+        "stop the service, and make sure that nothing restarts it",
     )
 
 
 def users_of(meta, proc="/proc"):
     # type: (str, str) -> List[Dict[str, Any]]
-    """The processes of influxd but for those whose configuration names another folder."""
+    """Return the influxd processes, except those configured for another directory."""
     return [process for process in procfs.find("influxd", proc) if may_use(process, meta, proc)]
 
 
 def may_use(process, meta, proc="/proc"):
     # type: (Dict[str, Any], str, str) -> bool
-    """Paths are looked at as the process sees them, which may run in a container."""
+    """Resolve paths as the process sees them, because it may run in a container."""
     root = "{0}/{1}/root".format(proc, process["pid"])
     root = root if os.path.isdir(root) else ""
     environ = procfs.environment(process["pid"], VARIABLE, proc) or {}
@@ -67,7 +67,7 @@ def _is_same(path, meta):
 
 def config_in(args):
     # type: (List[str]) -> str
-    """The path of the configuration on a command line, empty where none is named."""
+    """Return the configuration path on a command line, or ""."""
     for arg, following in zip(args, args[1:] + [""]):
         name, equals, value = arg.partition("=")
         if name in ("-config", "--config"):
@@ -77,7 +77,7 @@ def config_in(args):
 
 def meta_dir_in(text):
     # type: (str) -> Optional[str]
-    """dir in the section [meta] of a configuration."""
+    """Return [meta] dir from a configuration."""
     section = SECTION.search(text)
     setting = SETTING.search(section.group(1)) if section else None
     return (setting.group(1) or setting.group(2)) if setting else None

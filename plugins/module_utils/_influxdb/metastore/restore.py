@@ -2,12 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores a proved backup of the metastore with the new release, between the stop of 0.10 or 0.11 and the start of the new one.
+"""Restores a verified metastore backup with the new binary while the server is stopped.
 
-restore and put_back are all that others need. What they keep, in a folder that is used for one restore only:
-
-    former/        the meta folder as it was; appears when it is complete, and is never written again
-    restore.json   step changing: put former/ back before anything else; step restored: what was restored
+The keep directory serves one restore. former/ is the original meta directory; it appears atomically and never changes.
+restore.json holds the step: "changing" means that former/ must be put back first, and "restored" records the result.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -44,15 +42,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 META_DB = "meta.db"
 NODE_JSON = "node.json"
 RESTORED_PARTS = ("cluster_id", "databases", "users", "max_shard_id", "max_shard_group_id")
-"""What a meta.db has in common with the backup that it was restored from."""
+"""The parts that must be equal in meta.db and its backup."""
 
 
 def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> Dict[str, Any]
-    """What influxdb_metastore_restore returns, whose options params holds. clock: seconds since 1970.
-
-    Raises FleetError with the meta folder as it was before.
-    """
+    """Return the result of influxdb_metastore_restore. On a FleetError, the meta directory is unchanged."""
     started = clock()
     work = Restore(params, run_command, clock)
     if work.is_restored():
@@ -65,19 +60,16 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
 
 def put_back(meta_dir, keep):
     # type: (str, str) -> bool
-    """Make the meta folder what it was before the restore, without what was written there since; False where keep holds nothing.
-
-    No influxd may run on it.
-    """
-    kept = Kept(local(keep))
+    """Restore the original meta directory of a stopped server. Return False if keep has no copy."""
+    kept = OriginalCopy(local(keep))
     if not os.path.isdir(kept.former):
         return False
     kept.put_back(os.path.realpath(local(meta_dir)))
     return True
 
 
-class Kept(object):
-    """The former meta folder, and how far its restore is."""
+class OriginalCopy(object):
+    """The copy of the original meta directory, and the progress of the restore."""
 
     def __init__(self, folder):
         # type: (str) -> None
@@ -99,12 +91,12 @@ class Kept(object):
 
     def refuse_other(self, meta):
         # type: (str) -> None
-        """The copy is made once: where there is one, it has to be of this very state."""
+        """Fail if an existing copy differs from the current directory. The copy is never replaced."""
         if os.path.isdir(self.former) and not self.is_interrupted() and tools.survey(self.former) != tools.survey(meta):
             raise FleetError(
-                "{0} holds another state of {1} than the present one".format(plain(self.former), plain(meta)),
-                "a new folder, or a copy of just this state",
-                "name another folder as keep; what is in this one stays as it is",
+                "{0} holds another state of {1} than the current one".format(plain(self.former), plain(meta)),
+                "a new directory, or a copy of the current state",
+                "set keep to another directory",
             )
 
     def take(self, meta):
@@ -117,13 +109,13 @@ class Kept(object):
         tools.copy_entry(meta, partial)
         copy_times(meta, partial)
         if tools.survey(partial) != tools.survey(meta):
-            raise FleetError("The copy {0} is not what {1} is".format(plain(partial), plain(meta)), "an equal copy", "check both disks")
+            raise FleetError("The copy {0} differs from {1}".format(plain(partial), plain(meta)), "an equal copy", "check both disks")
         tools.sync_tree(partial)
         os.rename(partial, self.former)
 
     def put_back(self, meta):
         # type: (str) -> None
-        """Can be interrupted and called again. The note goes last."""
+        """Restore the copy. This is resumable, because the progress file is removed last."""
         if self.note():
             self.write_note(step="changing")
         tools.mirror_entry(self.former, meta)
@@ -143,14 +135,14 @@ class Restore(object):
         self.meta = os.path.realpath(local(params["meta_dir"]))
         self.raft = os.path.join(self.meta, RAFT)
         self.meta_db = os.path.join(self.meta, META_DB)
-        self.kept = Kept(os.path.realpath(local(params["keep"])))
+        self.kept = OriginalCopy(os.path.realpath(local(params["keep"])))
         self.owner = owner_of(params["owner"], params["group"])
         self.content = expected_backup(local(params["backup"]), params["sha256"])
         self.metastore = parse(self.content, plain(params["backup"]))
 
     def is_restored(self):
         # type: () -> bool
-        """Is the meta.db the one restored from this backup before? The new release goes on with it, by which its index only grows."""
+        """Return whether meta.db came from this backup. Its index may have grown since."""
         note = self.kept.note()
         if note.get("step") != "restored" or note["backup"] != self.params["sha256"]:
             return False
@@ -161,7 +153,7 @@ class Restore(object):
 
     def refuse(self, proc):
         # type: (str) -> None
-        """Every reason not to begin."""
+        """Check the preconditions."""
         refuse_nested(self.meta, self.kept.folder)
         refuse_running(self.meta, self.raft, proc)
         state = self.kept.former if self.kept.is_interrupted() else self.meta
@@ -177,15 +169,15 @@ class Restore(object):
         self.kept.write_note(step="changing", backup=self.params["sha256"])
         try:
             self._run()
-            index = self._prove()
-        except Exception as error:  # whatever it is, the node can go back to the release that it had
+            index = self._verify()
+        except Exception as error:  # after any failure, the old version must be able to start
             self._undo(error)
             raise
         self.kept.write_note(step="restored", backup=self.params["sha256"], index=index, restored_at=int(self.clock()))
 
     def _run(self):
         # type: () -> None
-        """influxd itself looks neither for a running server nor at what it replaces (cmd/influxd/restore/restore.go)."""
+        """influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go)."""
         folder = os.path.dirname(local(self.params["backup"]))
         argv = [self.params["program"], "restore", "-metadir=" + self.meta, folder]
         result = self.run_command(["timeout", "-k", "10", str(self.params["timeout"])] + argv)
@@ -194,12 +186,12 @@ class Restore(object):
         raise FleetError(
             "{0} failed (exit code {1}): {2}".format(plain(" ".join(argv)), result.rc, said(result)),
             "a restored metastore",
-            "see that the program is of the new release, 0.12 or later; the meta folder is as it was before",
+            "check that the binary is 0.12 or later; the meta directory is unchanged",
         )
 
-    def _prove(self):
+    def _verify(self):
         # type: () -> int
-        """The restored metastore is that of the backup, and in a folder that the new release accepts. Its index."""
+        """Check that meta.db equals the backup and that raft.db is gone. Return the metastore's index."""
         if os.path.exists(self.raft):
             raise FleetError("{0} is still there".format(plain(self.raft)), "that the restore removes it, as that of 0.12 and later does")
         found = load(self.meta_db)
@@ -210,9 +202,9 @@ class Restore(object):
             raise FleetError(
                 "{0} differs from the backup in {1}".format(plain(self.meta_db), ", ".join(wrong)),
                 "what {0} holds".format(plain(self.params["backup"])),
-                "the meta folder is as it was before; see that nothing else works on it",
+                "check that no other process uses the meta directory, which is unchanged",
             )
-        # The restore removes it after raft.db, and forgets it where there is none.
+        # influxd restore only removes this if raft.db existed.
         tools.remove_file(os.path.join(self.meta, NODE_JSON))
         for path in everything(self.meta):
             os.lchown(path, *self.owner)
@@ -225,7 +217,7 @@ class Restore(object):
             self.kept.put_back(self.meta)
         except EnvironmentError as second:
             raise FleetError(
-                "{0} And the meta folder could not be put back: {1}".format(error, second),
+                "{0} The meta directory could not be put back: {1}".format(error, second),
                 remedy="run again, which puts it back first, or copy {0} to {1}".format(plain(self.kept.former), plain(self.meta)),
             )
 
@@ -243,19 +235,19 @@ class Restore(object):
         }
 
 
-# What has to be so before anything is changed
+# Preconditions
 
 
 def expected_backup(path, digest):
     # type: (str, str) -> bytes
-    """The backup, which is alone in its folder and what it was when it was proved."""
+    """Read the backup, which must be the only one in its directory and have the verified checksum."""
     if os.path.basename(sole_backup(os.path.dirname(path))) != os.path.basename(path):
-        raise FleetError("{0} is not the backup in its folder".format(plain(path)), "the path of a meta.NN", "correct backup")
+        raise FleetError("{0} is not the backup in its directory".format(plain(path)), "the path of a meta.NN", "correct backup")
     if sha256(path) != digest:
         raise FleetError(
             "{0} has the SHA-256 {1}".format(plain(path), sha256(path)),
-            digest + ", as when it was proved",
-            "take a new backup with the old release",
+            digest + ", as when it was verified",
+            "take a new backup with the old version",
         )
     return content_of(path)
 
@@ -263,41 +255,41 @@ def expected_backup(path, digest):
 def refuse_nested(meta, keep):
     # type: (str, str) -> None
     if (keep + os.sep).startswith(meta + os.sep) or (meta + os.sep).startswith(keep + os.sep):
-        raise FleetError("{0} and {1} lie in each other".format(plain(keep), plain(meta)), "a folder elsewhere", "name another one as keep")
+        raise FleetError("{0} and {1} overlap".format(plain(keep), plain(meta)), "separate directories", "set keep to another directory")
 
 
 def refuse_meta_db(path):
     # type: (str) -> None
     if os.path.exists(path):
         raise FleetError(
-            "There is a {0}, which no restore from this backup made".format(plain(path)),
-            "the meta folder of 0.10 or 0.11",
-            "see which release used this folder last: a restore would replace that metastore without a word",
+            "{0} exists and was not restored from this backup".format(plain(path)),
+            "the meta directory of 0.10 or 0.11",
+            "check which version last used this directory: a restore would overwrite its metastore",
         )
 
 
 def refuse_stale(raft, digest):
     # type: (str, str) -> None
-    """raft.db changes with every change of metadata, and with nothing else (observed with 0.11.1)."""
+    """Fail if raft.db, and so the metadata, changed after the backup."""
     if not os.path.isfile(raft):
         raise FleetError(
             "There is no {0}".format(plain(raft)),
             "the metastore of 0.10 or 0.11, which the backup was taken from",
-            "correct meta_dir; if the file was deleted, bring the folder back from a copy",
+            "correct meta_dir, or restore the directory from a backup",
         )
     found = sha256(raft)
     if found != digest:
         raise FleetError(
             "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(plain(raft), found),
             digest,
-            "start the old release, take a new backup and go on with that. A restored older one mixes up databases",
+            "start the old version and take a new backup. Restoring a stale one mixes up databases",
             reason="metastore-stale",
         )
 
 
 def owner_of(owner, group):
     # type: (str, str) -> Tuple[int, int]
-    """The numbers of a user and a group, which are given as names or numbers."""
+    """Resolve a user and a group, given as names or ids."""
     try:
         uid = int(owner) if owner.isdigit() else pwd.getpwnam(owner).pw_uid
         gid = int(group) if group.isdigit() else grp.getgrnam(group).gr_gid
@@ -310,19 +302,19 @@ def owner_of(owner, group):
     return uid, gid
 
 
-# Folders
+# Directory trees
 
 
 def everything(path):
     # type: (str) -> List[str]
-    """A folder and all that lies in it; links are not followed."""
+    """List a directory and its contents recursively, without following links."""
     names = os.listdir(path) if os.path.isdir(path) and not os.path.islink(path) else []
     return [path] + [found for name in names for found in everything(os.path.join(path, name))]
 
 
 def copy_times(source, target):
     # type: (str, str) -> None
-    """Give the copy the times of the original: to the nanosecond where Python can, which 2.7 cannot. Folders come after their content."""
+    """Copy the timestamps of a tree, contents first. Python 2.7 lacks nanosecond precision."""
     info = os.lstat(source)
     if stat.S_ISLNK(info.st_mode) or not os.path.lexists(target):
         return

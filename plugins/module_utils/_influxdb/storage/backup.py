@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a backup with influxd and proves that it can be read and is complete.
+"""Takes a backup with influxd, and verifies that it is readable and complete.
 
-The exit code of influxd is not enough: 0.10 writes empty files for shards in the formats b1 and bz1 and says "backup complete", and the
-restore of a portable backup passes over a missing archive and exits with 0 (both observed).
+The exit code is not enough: 0.10 writes empty files for b1 and bz1 shards, and a portable restore skips a missing archive. Both
+report success (observed).
 """
 
 from __future__ import absolute_import, division, print_function
@@ -46,18 +46,18 @@ MARKER = "verified.json"
 BLOCK = 512
 PIECE = 1024 * 1024
 UNFINISHED = "unfinished"
-"""Is in a folder while a backup is taken, and so in what an interrupted run left. Nothing else is ever removed."""
+"""Marks a backup in progress. Only directories with this marker are ever cleared."""
 NOTES = (MARKER, MARKER + ".new", UNFINISHED)
 SHARD_FILE = re.compile(r"^(.+)\.(\d{5,})\.(\d\d)$")
 REMEDY = (
-    "see that influxd serves backups on that host and port (bind-address at the top of its configuration) and that"
-    " the program is of the release that runs: 1.5 and later cannot ask an older server, nor the reverse"
+    "check that influxd serves backups on that host and port (the top-level bind-address) and that"
+    " the binary matches the running version: the backup protocol changed in 1.5"
 )
 
 
 def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
-    """What influxdb_backup returns. clock: seconds since 1970."""
+    """Return the result of influxdb_backup. clock returns seconds since 1970."""
     started = clock()
     if params["kind"] == "none":
         return _result(params, False, None, started, started)
@@ -80,7 +80,7 @@ def backup(params, run_command, clock, check_mode):
 
 def _result(params, changed, kept, started, ended):
     # type: (Dict[str, Any], bool, Optional[Dict[str, Any]], float, float) -> Dict[str, Any]
-    """kept: what the marker holds, None where nothing was proved."""
+    """kept is the content of the marker, or None if nothing was verified."""
     found = kept or {"files": {}, "shards": 0, "absent": [], "empty": [], "taken_at": None}
     return {
         "changed": changed,
@@ -99,7 +99,7 @@ def _result(params, changed, kept, started, ended):
 
 def commands(params):
     # type: (Dict[str, Any]) -> List[List[str]]
-    """What to run. Without -database, and without -portable, influxd backs up the metastore alone."""
+    """Return the commands to run. Without -database or -portable, influxd backs up only the metastore."""
     common = [params["program"], "backup"]
     rest = ["-host", params["host"], params["dest"]]
     if params["kind"] == "portable":
@@ -110,11 +110,11 @@ def commands(params):
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY):
     # type: (List[str], int, Callable[[List[str]], Any], str, str) -> Any
-    """Without a server influxd 1.5 and later tries again for four minutes; a server that hangs holds every release for ever."""
+    """Run a command with a timeout: 1.5 and later retry for four minutes, and a hung server blocks any version indefinitely."""
     result = run_command(["timeout", "-k", "10", str(timeout)] + argv)
     if result.rc == 0:
         return result
-    reason = "no end after {0} seconds".format(timeout) if result.rc == 124 else "exit code {0}".format(result.rc)
+    reason = "timed out after {0} seconds".format(timeout) if result.rc == 124 else "exit code {0}".format(result.rc)
     raise FleetError("{0} failed ({1}): {2}".format(plain(" ".join(argv)), reason, said(result)), expected, remedy)
 
 
@@ -124,14 +124,14 @@ def refuse_foreign(dest):
     if names and UNFINISHED not in names:
         raise FleetError(
             "{0} is not empty, and holds no backup of this module".format(plain(dest)),
-            "a folder for this backup alone",
-            "set dest to a new folder; verify_only checks a backup that was taken otherwise",
+            "a dedicated directory for this backup",
+            "set dest to a new directory, or use verify_only to check an existing backup",
         )
 
 
 def make_empty(dest):
     # type: (str) -> None
-    """A folder with nothing in it but the note that a backup is being taken."""
+    """Create or clear the directory, and mark it as in progress."""
     if not os.path.isdir(dest):
         os.makedirs(dest, 0o700)
     os.chmod(dest, 0o700)
@@ -143,7 +143,7 @@ def make_empty(dest):
 
 def write_marker(dest, content):
     # type: (str, Dict[str, Any]) -> None
-    """Last of all, and at once: where the marker is, the backup has been proved and is on the disk."""
+    """Write the marker last and atomically. It means that the backup is verified and synced."""
     path = os.path.join(dest, MARKER)
     with open(path + ".new", "w") as stream:
         json.dump(content, stream, sort_keys=True)
@@ -155,7 +155,7 @@ def write_marker(dest, content):
 
 def read_marker(dest, kind):
     # type: (str, str) -> Optional[Dict[str, Any]]
-    """What write_marker wrote, None if it did not. A proved backup that has changed since is never replaced in silence."""
+    """Return the marker's content, or None. Fail if the verified backup has changed since."""
     path = os.path.join(dest, MARKER)
     if not os.path.exists(path):
         return None
@@ -170,13 +170,13 @@ def read_marker(dest, kind):
     for name, known in files:
         file = os.path.join(dest, local(name))
         if digest(file) != known:
-            raise broken(file, "it has changed since the backup was proved")
+            raise broken(file, "it has changed since the backup was verified")
     return content
 
 
 def digest(path):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Size and SHA-256 of a file, None if there is none."""
+    """Return the size and SHA-256 of a file, or None if it is missing."""
     if not os.path.isfile(path):
         return None
     hasher = hashlib.sha256()
@@ -189,15 +189,15 @@ def digest(path):
 def broken(path, what):
     # type: (str, str) -> FleetError
     return FleetError(
-        "{0} is no good backup: {1}".format(plain(path), what),
-        "a whole and readable backup",
-        "take a new one into another folder, and upgrade only when it has been proved",
+        "{0} is not a valid backup: {1}".format(plain(path), what),
+        "a complete and readable backup",
+        "take and verify a new backup in another directory",
     )
 
 
 def verify(params, now):
     # type: (Dict[str, Any], float) -> Dict[str, Any]
-    """Opens everything in dest. files: name -> size and digest; shards: number of archives; absent and empty: numbers of shards."""
+    """Read the whole backup. Return files (size and digest by name), shards (a count), and the ids of absent and empty shards."""
     dest, kind = params["dest"], params["kind"]
     names = sorted(name for name in _listed(dest) if name not in NOTES)
     for name in names:
@@ -220,7 +220,7 @@ def verify(params, now):
 
 def expected_shards(shards, now):
     # type: (List[Dict[str, Any]], float) -> Set[Tuple[str, str, int]]
-    """Database, policy and number of those that have to be there. An expired one may have been removed at any time."""
+    """Return (database, policy, id) of the required shards. Expired shards are optional."""
     moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
     try:
         return {
@@ -242,7 +242,7 @@ def _listed(dest):
 
 def check_known(dest, metastore, expected, databases):
     # type: (str, Dict[str, Any], Set[Tuple[str, str, int]], List[str]) -> None
-    """A metastore of before the last change mixes up databases once it is restored: new shards get numbers that are in use (observed)."""
+    """Reject stale metadata, which reuses shard ids after a restore and mixes up databases (observed)."""
     known = {database["name"] for database in metastore["databases"]}
     for name in sorted(set(databases) | {shard[0] for shard in expected}):
         if name not in known:
@@ -253,9 +253,9 @@ def check_known(dest, metastore, expected, databases):
 
 def check_complete(dest, found, expected, data_dir):
     # type: (str, Set[Tuple[str, str, int]], Set[Tuple[str, str, int]], Optional[str]) -> List[int]
-    """Every expected shard has an archive. The server makes shards ahead of time: one without a folder yet is in no backup (observed)."""
+    """Require an archive for each shard, except precreated shards that have no directory yet (observed)."""
     if data_dir and not os.path.isdir(data_dir):
-        raise FleetError("There is no folder {0}".format(data_dir), "the data folder of the server", "correct data_dir")
+        raise FleetError("There is no directory {0}".format(data_dir), "the server's data directory", "correct data_dir")
     absent = sorted(expected - found)
     for database, policy, number in absent:
         if not data_dir or os.path.exists(os.path.join(data_dir, local(database), local(policy), str(number))):
@@ -265,7 +265,7 @@ def check_complete(dest, found, expected, data_dir):
 
 def read_plain(dest, names, with_shards):
     # type: (str, List[str], bool) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
-    """Metastore and archives of a backup without -portable. influxd restores the last meta.NN."""
+    """Read the metastore and archives of a legacy backup. influxd restores the last meta.NN."""
     metas = [name for name in names if re.match(r"^meta\.\d\d$", name)]
     if not metas:
         raise broken(dest, "it has no meta.00")
@@ -282,7 +282,7 @@ def read_plain(dest, names, with_shards):
 
 def shard_of(path, prefix, number, members):
     # type: (str, str, int, List[str]) -> Tuple[str, str, int]
-    """Database and policy may both have dots. The files in the archive tell where one ends; if it is empty, the last dot does."""
+    """Identify an archive's shard. Names may contain dots, so use the paths inside, or the last dot if it is empty."""
     if members:
         database, policy, inside = (members[0].split("/") + ["", ""])[:3]
         if (prefix, str(number)) != ("{0}.{1}".format(database, policy), inside):
@@ -294,7 +294,7 @@ def shard_of(path, prefix, number, members):
 
 def read_portable(dest, names):
     # type: (str, List[str]) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
-    """Metastore and archives of a backup with -portable, as its manifest lists them."""
+    """Read the metastore and archives that the manifest of a portable backup lists."""
     return read_manifest(dest, names, lambda manifest: _portable(dest, manifest))
 
 
@@ -310,7 +310,7 @@ def _portable(dest, manifest):
 
 def read_manifest(dest, names, understand):
     # type: (str, List[str], Callable[[Dict[str, Any]], Any]) -> Any
-    """What understand makes of the one manifest among the names in dest."""
+    """Find the only manifest and return understand(manifest)."""
     manifests = [name for name in names if name.endswith(".manifest")]
     if len(manifests) != 1:
         raise broken(dest, "it has {0} manifests".format(len(manifests)))
@@ -324,7 +324,7 @@ def read_manifest(dest, names, understand):
 
 def unpack_meta(path, size):
     # type: (str, int) -> Dict[str, Any]
-    """The metastore in a .meta file: a message with the metastore of that size as its field 1 (cmd/influxd/backup_util)."""
+    """Extract the metastore from field 1 of a .meta file (cmd/influxd/backup_util)."""
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     with open(path, "rb") as stream:
@@ -340,7 +340,7 @@ def unpack_meta(path, size):
 
 def read_archive(path, size):
     # type: (str, int) -> int
-    """Number of files in a compressed archive of that size before compression."""
+    """Check an archive's uncompressed size and return its number of files."""
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     members, unpacked = read_tar(path, gzip.open)
@@ -351,9 +351,9 @@ def read_archive(path, size):
 
 def read_tar(path, opener):
     # type: (str, Callable[[str, str], Any]) -> Tuple[List[str], int]
-    """Names in a tar archive, and its size. Reads to the very end, where tarfile takes a cut between two files for the end."""
+    """Return the names and size of a tar archive. Unlike tarfile, this detects truncation between two members."""
     if not os.path.getsize(path):
-        raise broken(path, "it is empty. Shards in the formats b1 and bz1 are in no backup; convert them with influx_tsm")
+        raise broken(path, "it is empty. Backups omit b1 and bz1 shards; convert them with influx_tsm")
     try:
         stream = opener(path, "rb")
         try:
@@ -369,7 +369,7 @@ def read_tar(path, opener):
 
 def tar_members(stream):
     # type: (BinaryIO) -> Iterator[str]
-    """Names of the files. One that is long or not ASCII stands in a header of its own before the file (pax)."""
+    """List the member names, including long and non-ASCII ones from pax headers."""
     long_name = None
     while True:
         header = _block(stream)

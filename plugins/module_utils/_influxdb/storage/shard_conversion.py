@@ -2,14 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Converts the shards of a stopped server from b1 and bz1 to tsm1, by influx_tsm, and can undo it.
+"""Converts the b1 and bz1 shards of a stopped server to tsm1 with influx_tsm, reversibly.
 
-influx_tsm writes ID.tsm beside the file ID, removes the file and renames the folder to ID. It only reads the file (bolt, in read
-transactions), so a hard link keeps it: that takes neither time nor room, however large the shard is. What is kept lies beside the data
-folder, for links end at the border of a file system:
-
-    DATA.dbfleet-b1/DATABASE/POLICY/ID    the file as it was; a copy where no link can be
-    DATA.dbfleet-b1/converted.json        the shards whose conversion was proved, and what they held then
+influx_tsm writes ID.tsm, removes the file ID and renames ID.tsm to ID. It never modifies the file, so a hard link preserves it.
+The links (or copies) are in DATA.dbfleet-b1/DATABASE/POLICY/ID, beside the data directory to stay on its file system.
+DATA.dbfleet-b1/converted.json lists the verified conversions and their contents.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -49,18 +46,18 @@ SUMMARY = re.compile(
     r"^(Shards converted|Points read|Points written|NaN filtered|Inf filtered): +([0-9]+)$", re.MULTILINE
 )
 STORED = (".tsm", ".tombstone")
-"""Endings of the files of a tsm1 shard that hold what was written and deleted; others can be made again from these."""
+"""Suffixes of the files that hold a tsm1 shard's writes and deletes. The others can be rebuilt."""
 
 SPARE = 16 * 1024 * 1024
 REMEDY = (
-    "name the influx_tsm of 0.10 or of 0.12 to 1.8.6 (influxdb_tsm_program in the role influxdb); that of 0.11 is broken"
+    "use the influx_tsm of 0.10 or of 0.12 to 1.8.6 (influxdb_tsm_program in the role influxdb); that of 0.11 is broken"
 )
 
 
 class Conversion(object):
-    """The shards in the folders of one server, by their places DATABASE/POLICY/ID.
+    """The shards of one server, identified by relative paths DATABASE/POLICY/ID.
 
-    params: data_dir, wal_dir, and program, which need not be there where nothing has to be converted.
+    params holds data_dir, wal_dir and program. The program is only needed if there is something to convert.
     """
 
     def __init__(self, params, run_command):
@@ -72,17 +69,17 @@ class Conversion(object):
         self._note = os.path.join(self.kept, "converted.json")
         self._run_command = run_command
 
-    # What there is
+    # Inspection
 
     def due(self):
         # type: () -> List[str]
-        """The places of the shards that are files, in order of their numbers."""
+        """Return the unconverted shards, sorted by id."""
         found = [place for place in places(self.data) if _is_shard_file(self._path(place))]
         return sorted(found, key=lambda place: int(os.path.basename(place)))
 
     def leftovers(self):
         # type: () -> List[str]
-        """The places of the folders that a conversion made and did not bring to their names."""
+        """Return the ID.tsm directories of an interrupted conversion."""
         return [
             place
             for place in places(self.data)
@@ -91,22 +88,22 @@ class Conversion(object):
 
     def undoable(self):
         # type: () -> List[str]
-        """The places that are not as before and whose file can go back there: nothing was written to or deleted from the shard since."""
+        """Return the converted shards that have had no writes or deletes since."""
         return [place for place in self._kept_places() if not self._is_in_use(place)]
 
     def kept_any(self):
         # type: () -> bool
-        """Is the former file of any shard kept?"""
+        """Return whether any original file is kept."""
         return bool(self._kept_places())
 
     def is_unproved(self):
         # type: () -> bool
-        """Was a conversion begun that did not come to its end?"""
+        """Return whether a conversion was interrupted."""
         return any(place not in self._proved() for place in self._kept_places())
 
     def running(self):
         # type: () -> List[int]
-        """The processes of influx_tsm that work on the data folder."""
+        """Return the influx_tsm processes that use the data directory."""
         name = os.path.basename(self.program or "influx_tsm")
         return [one["pid"] for one in procfs.find(name) if os.path.realpath(one["args"][-1]) == self.data]
 
@@ -130,41 +127,41 @@ class Conversion(object):
 
     def _content(self, place):
         # type: (str) -> List[List[Any]]
-        """What a tsm1 shard holds, by the names, sizes and times of its files, those of its log among them."""
+        """Return the names, sizes and times of a tsm1 shard's files, including its WAL."""
         stored = [path for path in files_below(self._path(place)) if path.endswith(STORED)]
         logged = [path for path in files_below(os.path.join(self.wal, place)) if os.path.getsize(path)]
         return sorted([plain(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in stored + logged)
 
-    # There
+    # Conversion
 
     def refuse(self):
         # type: () -> None
-        """Refuse, before anything is changed, what is bound to fail."""
+        """Check the preconditions before any change."""
         due = self.due()
         if not due:
             return
         if self.running() and not self.is_unproved():
             raise FleetError(
-                "influx_tsm is at work on {0}: process {1}".format(plain(self.data), self.running()[0]),
-                "nobody else's conversion",
-                "wait for its end, or end it: what it leaves is finished or moved aside",
+                "influx_tsm is running on {0}: process {1}".format(plain(self.data), self.running()[0]),
+                "no other conversion",
+                "wait for it or stop it; the next run handles its leftovers",
             )
         if not self.program or not os.access(self.program, os.X_OK):
             raise FleetError(
                 "There is no program {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
             )
-        for folder, needed in self._needs(due).items():
+        for folder, needed in self._space_needed(due).items():
             free = free_space(folder)["free"]
             if free < needed + SPARE:
                 raise FleetError(
                     "{0} has {1} MiB free".format(plain(folder), free >> 20),
-                    "{0} MiB for the converted shards, beside their former files".format((needed + SPARE) >> 20),
-                    "make room there",
+                    "{0} MiB for the converted shards, beside the original files".format((needed + SPARE) >> 20),
+                    "free disk space there",
                 )
 
-    def _needs(self, due):
+    def _space_needed(self, due):
         # type: (List[str]) -> Dict[str, int]
-        """Bytes by folder, one for each disk: a converted shard is smaller than its file, which is copied only where no link can be."""
+        """Return the bytes needed per file system. A converted shard is smaller than its original, which is linked if possible."""
         beside = os.path.dirname(self.kept)
         disks = {}  # type: Dict[int, str]
         needs = {}  # type: Dict[str, int]
@@ -180,13 +177,13 @@ class Conversion(object):
 
     def convert(self):
         # type: () -> Dict[str, Any]
-        """Convert what is due while no server runs; {} where nothing was to be done, else shards (places), points, filtered, bytes, notes.
+        """Convert the shards. Return shards, points, filtered, bytes and notes, or {} if there is nothing to do.
 
-        Raises FleetError with all shards as they were. reason is shards-unflushed where points are in the log of a shard: influx_tsm does
-        not read it, and the old release empties it when it starts.
+        On a FleetError all shards are unchanged. The reason shards-unflushed means that a WAL has points, which influx_tsm would
+        miss.
         """
         self.undo(only_unproved=True)
-        notes = self._settle()
+        notes = self._handle_leftovers()
         due = self.due()
         if not due:
             return {"shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": notes} if notes else {}
@@ -198,9 +195,9 @@ class Conversion(object):
             self.undo(only_unproved=True)
             raise
 
-    def _settle(self):
+    def _handle_leftovers(self):
         # type: () -> List[str]
-        """Finish or move away what somebody's interrupted conversion left. The file is removed last: without it, the folder is whole."""
+        """Adopt or move aside the leftovers of an interrupted conversion. ID.tsm is complete if the original file is gone."""
         notes = []
         for place in self.leftovers():
             folder, shard = self._path(place), self._path(place)[: -len(TEMPORARY)]
@@ -208,7 +205,7 @@ class Conversion(object):
                 moved = move_aside(folder, self.data)
                 notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(plain(folder), moved))
             else:
-                give(folder, os.stat(os.path.dirname(folder)))
+                copy_owner(folder, os.stat(os.path.dirname(folder)))
                 os.rename(folder, shard)
                 notes.append("the interrupted conversion of {0} was finished".format(plain(shard)))
         return notes
@@ -220,11 +217,11 @@ class Conversion(object):
         ]
         if unflushed:
             raise FleetError(
-                "Points of {0} of the shards are in their log only, those of {1} among them".format(
+                "Points of {0} of the shards are only in the WAL, including {1}".format(
                     len(unflushed), plain(unflushed[0])
                 ),
-                "empty logs, for influx_tsm does not read them",
-                "stop the writes, restart the old release, which empties them when it starts, and run again",
+                "an empty WAL, because influx_tsm does not read it",
+                "stop the writes, restart the old version to flush the WAL, and run again",
                 reason="shards-unflushed",
             )
 
@@ -248,7 +245,7 @@ class Conversion(object):
         make_folder(os.path.dirname(kept))
         if os.path.lexists(kept):
             raise FleetError(
-                "{0} is there already, from an earlier conversion".format(plain(kept)),
+                "{0} already exists from an earlier conversion".format(plain(kept)),
                 "one conversion of a shard",
                 "move it away, if {0} is the file to convert".format(plain(self._path(place))),
             )
@@ -258,25 +255,22 @@ class Conversion(object):
         # type: (str, os.stat_result) -> None
         path, kept = self._path(place), os.stat(os.path.join(self.kept, place))
         if not os.path.isdir(path) or os.path.lexists(path + TEMPORARY):
-            raise FleetError("{0} was not converted".format(plain(path)), "a folder in the place of the file")
+            raise FleetError("{0} was not converted".format(plain(path)), "a directory in place of the file")
         if (kept.st_size, int(kept.st_mtime)) != (was.st_size, int(was.st_mtime)):
             raise FleetError(
-                "The former file of {0} was changed by its conversion".format(plain(path)),
+                "The original file of {0} was changed by its conversion".format(plain(path)),
                 "that influx_tsm only reads it",
             )
-        give(path, was)
+        copy_owner(path, was)
         tools.sync_tree(path)
 
-    # And back
+    # Rollback
 
     def undo(self, only_unproved=False):
         # type: (bool) -> List[str]
-        """Put the former files back while no server runs; return the places of the shards that stay tsm1, which 0.10 reads too.
-
-        These were written to since, or data in them was deleted: their former file no longer holds what the server answered.
-        """
+        """Restore the original files. Return the shards that stay tsm1 because they changed since; 0.10 reads those too."""
         if self.is_unproved():
-            self._end_orphans()
+            self._kill_orphans()
         proved = self._proved()
         back = [place for place in self.undoable() if not (only_unproved and place in proved)]
         for place in back:
@@ -289,20 +283,20 @@ class Conversion(object):
             write_json(self._note, {"shards": {plain(place): content for place, content in left.items()}}, durable=True)
         return [] if only_unproved else sorted(left)
 
-    def _end_orphans(self):
+    def _kill_orphans(self):
         # type: () -> None
-        """End the influx_tsm of a conversion of ours whose own process was killed: it works on."""
+        """Kill an influx_tsm that outlived an interrupted run of this module."""
         for _attempt in range(100):
             if not self.running():
                 return
             for pid in self.running():
                 os.kill(pid, signal.SIGKILL)
             time.sleep(0.1)
-        raise FleetError("influx_tsm does not end: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk")
+        raise FleetError("influx_tsm does not exit: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk")
 
     def _put_back(self, place):
         # type: (str) -> None
-        """Can be interrupted and called again: the kept file goes last."""
+        """Restore one shard. This is resumable, because the kept file is removed last."""
         path, kept = self._path(place), os.path.join(self.kept, place)
         if not is_same_file(path, kept):
             tools.remove_entry(path + TEMPORARY)
@@ -317,10 +311,9 @@ class Conversion(object):
 
 def rehearse(params, run_command, sleep):
     # type: (Dict[str, Any], Callable[..., Any], Callable[[float], None]) -> Dict[str, Any]
-    """Convert a copy of the smallest shard of each format, while the server runs: does the program do it at all?
+    """Test the converter on a copy of the smallest shard of each format. Return shards, points and bytes.
 
-    params: those of Conversion, and scratch, a folder that is made and removed.
-    Returns shards (the places that were tried), points and bytes.
+    params are those of Conversion, plus scratch, a temporary directory.
     """
     work = Conversion(params, run_command)
     work.refuse()
@@ -349,7 +342,7 @@ def rehearse(params, run_command, sleep):
 
 def copy_at_rest(path, target, sleep):
     # type: (str, str, Callable[[float], None]) -> bool
-    """Copy a file that a server may be writing to; False where it was never left alone for long enough."""
+    """Copy a file that the server may be writing to. Return False if it changed during every attempt."""
     make_folder(os.path.dirname(target))
     for attempt in range(5):
         if attempt:
@@ -366,9 +359,9 @@ def copy_at_rest(path, target, sleep):
 
 def convert_all(program, data, number, run_command):
     # type: (str, str, int, Callable[..., Any]) -> Dict[str, int]
-    """Let influx_tsm convert everything below data; its summary says whether what it read was written.
+    """Run influx_tsm on a data directory, and check in its summary that every point was written.
 
-    Its own backup would copy whole databases; 0.10 asks although it is told not to, so the answer is given on its standard input.
+    Its own backup would copy whole databases, so it is disabled. 0.10 always prompts, so stdin confirms.
     """
     result = run_command([program, "-nobackup", data], data="y\n")
     if result.rc:
@@ -385,18 +378,18 @@ def convert_all(program, data, number, run_command):
         whole = False
     if not whole:
         raise FleetError(
-            "{0} tells of {1}".format(
+            "{0} reports {1}".format(
                 program, ", ".join("{0}: {1}".format(*item) for item in sorted(told.items())) or "nothing"
             ),
             "{0} shards converted, and as many points written as read".format(number),
-            "look at these shards before anything else is tried; nothing was changed",
+            "inspect these shards before you retry; nothing was changed",
         )
     return {"points": told["Points written"], "filtered": filtered}
 
 
 def places(data):
     # type: (str) -> List[str]
-    """DATABASE/POLICY/NAME of everything that lies where shards belong."""
+    """Return DATABASE/POLICY/NAME of every entry at the level of shards."""
     return [
         os.path.join(database, policy, name)
         for database in _folders(data)
@@ -422,7 +415,7 @@ def files_below(path):
 
 def is_same_file(one, other):
     # type: (str, str) -> bool
-    """Are both links to one file, or is one a copy of the other?"""
+    """Return whether two paths are links to one file, or copies."""
     if not os.path.isfile(one) or not os.path.isfile(other):
         return False
     return os.path.samefile(one, other) or tools.digest_of(one) == tools.digest_of(other)
@@ -430,7 +423,7 @@ def is_same_file(one, other):
 
 def link(path, target):
     # type: (str, str) -> None
-    """A second name for a file, or a copy with owner, mode and times where no link can be."""
+    """Hard-link a file, or else copy it with its owner, mode and times."""
     found = os.stat(path)
     try:
         os.link(path, target)
@@ -439,9 +432,9 @@ def link(path, target):
         os.utime(target, (found.st_atime, found.st_mtime))
 
 
-def give(path, like):
+def copy_owner(path, like):
     # type: (str, os.stat_result) -> None
-    """Give a folder and all in it the owner of another file: influx_tsm makes it root's."""
+    """Give a tree the owner of another file. influx_tsm creates it as root."""
     for name in os.listdir(path) if os.path.isdir(path) else []:
-        give(os.path.join(path, name), like)
+        copy_owner(os.path.join(path, name), like)
     os.lchown(path, like.st_uid, like.st_gid)

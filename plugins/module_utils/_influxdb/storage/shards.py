@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What lies in the folders of an InfluxDB 0.10-1.x server: shards with their formats, sizes, owners, free space.
+"""Scans the directories of InfluxDB 0.10 to 1.x for shards, formats, sizes, owners and free space.
 
-A shard is data/DATABASE/POLICY/NUMBER: a folder in the format tsm1, a single file (a bolt database) in the older b1 and bz1. Releases from
-0.11 cannot read these; 1.4 starts all the same, logs one line per shard, and answers without their data.
+A shard is data/DATABASE/POLICY/ID: a directory for tsm1, or a single bolt file for b1 and bz1.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -43,7 +42,7 @@ FOLDERS = {
     "data_dir": {"type": "path", "default": "/var/lib/influxdb/data"},
     "wal_dir": {"type": "path", "default": "/var/lib/influxdb/wal"},
 }  # type: Dict[str, Dict[str, Any]]
-"""The options of modules that work in a server's folders, as the fragment influxdb_folders documents them."""
+"""The options of the documentation fragment influxdb_folders."""
 
 FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
 
@@ -59,13 +58,15 @@ IS_BRANCH, IS_LEAF = 1, 2
 
 
 FOLLOWED = {"data": (3,), "wal": (1, 2, 3)}
-"""How deep below a folder the server follows links: a database, a policy, a shard. Linked databases and policies are passed over at a
-start, with a line in the log, if they are in the folder of the data; in that of the WAL they are not (tsdb/store.go of 0.10 to 1.8)."""
+"""The depths at which the server follows symbolic links: database, policy, shard.
+
+It skips linked databases and policies in the data directory, but not in the WAL directory (tsdb/store.go, 0.10 to 1.8).
+"""
 
 
 def survey(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """What influxdb_shard_info returns."""
+    """Return the result of influxdb_shard_info."""
     folders = {part: local(params[part + "_dir"]) for part in ("meta", "data", "wal")}
     expected = owner_ids(params["user"], params["group"])
     trees = {part: Tree(folders[part], expected, FOLLOWED.get(part, ())) for part in folders}
@@ -91,7 +92,7 @@ def survey(params):
 
 def metastore(folder):
     # type: (str) -> Dict[str, Any]
-    """Which files hold metadata, and who is in the cluster of a server of 0.10 or 0.11: one that stands alone may have no list."""
+    """Return which metastore files exist, and the raft peers of 0.10 or 0.11. A standalone server may list none."""
     path = os.path.join(folder, "peers.json")
     peers = []  # type: Any
     if os.path.exists(path):
@@ -106,19 +107,16 @@ def metastore(folder):
 
 def elsewhere(pid, trees, proc="/proc"):
     # type: (int, List[Tree], str) -> List[str]
-    """The folders of shards that a server has open, and that a restart would not find below the folders of data and WAL.
-
-    They were removed or moved away, something was mounted over them, or the configuration has named others since the start.
-    """
+    """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_folder in tree.tops}
-    below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # for what is newer than the walk
+    below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
     known = {os.path.dirname(path) for path in open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
     return sorted(plain(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
 
 
 def open_files(pid, proc="/proc"):
     # type: (int, str) -> List[str]
-    """The paths of the files that a process has open or mapped, as the kernel names them; a removed one by its former path."""
+    """Return the paths that a process has open or mapped, including deleted files."""
     folder = os.path.join(proc, str(pid))
 
     def read():
@@ -133,7 +131,7 @@ def open_files(pid, proc="/proc"):
 
 def owner_ids(user, group):
     # type: (Optional[str], Optional[str]) -> Tuple[Optional[int], Optional[int]]
-    """Numbers of the user and group that everything should belong to; None where any will do."""
+    """Return the expected uid and gid. None accepts any."""
     try:
         return (pwd.getpwnam(user).pw_uid if user else None, grp.getgrnam(group).gr_gid if group else None)
     except KeyError as error:
@@ -145,11 +143,11 @@ def owner_ids(user, group):
 
 
 class Tree(object):
-    """One of the server's folders, walked once. sizes: bytes of each folder at depth 3, which in data and wal are the shards."""
+    """One scan of a directory. sizes holds the bytes of each directory at depth 3, which are the shards."""
 
     def __init__(self, path, expected, followed):
         # type: (str, Tuple[Optional[int], Optional[int]], Tuple[int, ...]) -> None
-        """followed: the depths at which links are."""
+        """followed holds the depths at which symbolic links are followed."""
         self.path = path
         self.bytes = 0
         self.sizes = {}  # type: Dict[str, int]
@@ -181,7 +179,7 @@ class Tree(object):
 
     def _note(self, path, found):
         # type: (str, os.stat_result) -> None
-        """Remembers what belongs to somebody else."""
+        """Record an entry with an unexpected owner."""
         if any(want is not None and want != is_ for want, is_ in zip(self._expected, (found.st_uid, found.st_gid))):
             self._foreign_count += 1
             self._foreign = self._foreign or [path]
@@ -220,7 +218,7 @@ class Tree(object):
 
 def find_shards(data, wal):
     # type: (Tree, Tree) -> Tuple[List[Dict[str, Any]], List[str]]
-    """The shards by number, and the paths of what lies where shards belong and is none, such as what influx_tsm leaves if it is killed."""
+    """Return the shards by id, and the other paths at their level, such as leftovers of influx_tsm."""
     shards, others = [], []
     for top, is_folder in data.tops:
         database, policy, name = top.split(os.sep)
@@ -245,7 +243,7 @@ def find_shards(data, wal):
 
 def shard_format(data, wal, top, is_folder):
     # type: (Tree, Tree, str, bool) -> Tuple[str, Optional[str]]
-    """Format and index of a shard. An empty folder is a tsm1 shard whose data is in the WAL, if there is any."""
+    """Return a shard's format and index type. An empty directory is a tsm1 shard with any data still in the WAL."""
     if not is_folder:
         return file_format(os.path.join(data.path, top)), None
     in_wal = ".wal" in wal.suffixes.get(top, ()) and ".tsm" not in data.suffixes.get(top, ())
@@ -254,7 +252,7 @@ def shard_format(data, wal, top, is_folder):
 
 def file_format(path):
     # type: (str) -> str
-    """b1, bz1 or unknown: "format" in the bucket "meta" of the bolt database. One without that bucket is b1 (tsdb of 0.9 and 0.10)."""
+    """Return b1, bz1 or unknown, from the key "format" of the bolt bucket "meta". Without that bucket it is b1."""
     try:
         with open(path, "rb") as stream:
             return bolt_format(stream)
@@ -278,7 +276,7 @@ def bolt_format(stream):
 
 def bolt_root(stream):
     # type: (BinaryIO) -> Tuple[int, int]
-    """Page size and root page. There are two copies of these, and the one of the later transaction is right."""
+    """Return the page size and root page from the newer of the two meta pages."""
     stream.seek(0)
     start = stream.read(BOLT_PAGE.size + BOLT_META.size)
     size = BOLT_META.unpack_from(start, BOLT_PAGE.size)[2]
@@ -293,7 +291,7 @@ def bolt_root(stream):
 
 def read_page(stream, size, number):
     # type: (BinaryIO, int, int) -> bytes
-    """A page with those that continue it."""
+    """Read a page and its overflow pages."""
     stream.seek(0, os.SEEK_END)
     if number * size >= stream.tell():
         raise ValueError("a page is beyond the end of the file")
@@ -307,7 +305,7 @@ def read_page(stream, size, number):
 
 def bolt_value(stream, size, page, key):
     # type: (BinaryIO, int, bytes, bytes) -> Optional[bytes]
-    """The value of key below page, which is a leaf or leads to leaves."""
+    """Look up a key in the tree below a page."""
     for _level in range(20):
         _id, flags, count, _overflow = BOLT_PAGE.unpack_from(page)
         if flags & IS_LEAF:

@@ -68,7 +68,7 @@ def test_shards_are_converted_while_the_service_is_down(host):
     assert result["outcome"] == "swapped", result["error"]
     names = swaps.names(result)
     assert names.index("stop") < names.index("shards") < names.index("start")
-    assert "3 shards with 3200 points were converted" in " ".join(result["notes"])
+    assert "3 shards with 3200 points converted" in " ".join(result["notes"])
     assert_converted(host)
     assert swap(host)["outcome"] == "unchanged"
 
@@ -107,7 +107,7 @@ def test_the_way_back_keeps_what_was_written_since(host):
     assert swap(host)["outcome"] == "swapped"
     host.folders.put("wal/{0}/_00001.wal".format(ONE))
     result = swap(host, state="restored")
-    assert result["outcome"] == "restored" and "1 shards stay converted" in " ".join(result["notes"])
+    assert result["outcome"] == "restored" and "1 shard left as tsm1" in " ".join(result["notes"])
     assert os.path.isdir(host.folders.path("data", ONE))
     assert len(host.folders.work().due()) == 2
     assert swap(host, state="restored")["outcome"] == "unchanged"

@@ -101,7 +101,7 @@ ALONGSIDE = {"shards-room": ("shards-convert",), "measurement-name": ("series-li
 
 FIRES = [
     ("metastore-trap", "warning", "1.4.3", {"trap": {"installed": "1.4.3"}}, "1.4.3 was installed over the raft.db"),
-    ("metastore-lost", "blocker", "1.4.3", {"server": EMPTY}, "with its policies: metrics (autogen)"),
+    ("metastore-lost", "blocker", "1.4.3", {"server": EMPTY}, "on disk: metrics (autogen)"),
     (
         "metastore-gone",
         "error",
@@ -123,7 +123,7 @@ FIRES = [
         "error",
         "1.4.3",
         {"shards__shards": [], "server__shards": [{"database": "metrics", "id": 1}]},
-        "names 1 shard, and there is none in the folder",
+        "lists 1 shard, but the configured data directory has none",
     ),
     (
         "shards-elsewhere",
@@ -133,26 +133,26 @@ FIRES = [
             "shards__shards": [{"database": "_internal", "policy": "monitor", "id": 9, "format": "tsm1", "bytes": 5}],
             "server__shards": [{"database": "metrics", "id": 1}, {"database": "_internal", "id": 9}],
         },
-        "names 1 shard, and there is none in the folder",
+        "lists 1 shard, but the configured data directory has none",
     ),
     (
         "database-name",
         "blocker",
         "1.4.3",
         {"server__shards": [{"database": name, "id": 1} for name in ("a/b", "c\\d", "..", "a.b c")]},
-        "lose the data of 3 databases whose name is no name of a folder: .., a/b, c\\d",
+        "lose the data of 3 databases whose name is not a valid directory name: .., a/b, c\\d",
     ),
     (
         "measurement-name",
         "warning",
         "1.4.3",
         {"version": "0.12.2", "package__version": "0.12.2", "server__measurements": {"a": ["cpu", "disk io", "x,y"]}},
-        'no answers for 2 measurements any more once it was restarted, for their names have a blank or a comma: "disk io" of a',
+        'no data for 2 measurements with a space or comma in the name: "disk io" of a',
     ),
-    ("shards-hidden", "error", "1.4.3", {"shards__misread": ["/w/m/_series"]}, "hides real ones, others at each start"),
-    ("shards-interrupted", "error", "1.4.3", {"shards__others": ["/d/m/a/7.tsm", "/d/m/a/x"]}, "left: /d/m/a/7.tsm."),
-    ("metastore-raft", "error", "1.4.3", {"raft_db": True}, "1.3.9 is installed, and the metadata folder still holds"),
-    ("metastore-cluster", "error", "1.4.3", {"peers": ["a:8088", "b:8088"]}, "one of a cluster of 2 (a:8088, b:8088)"),
+    ("shards-hidden", "error", "1.4.3", {"shards__misread": ["/w/m/_series"]}, "hides different real shards at each start"),
+    ("shards-interrupted", "error", "1.4.3", {"shards__others": ["/d/m/a/7.tsm", "/d/m/a/x"]}, "influx_tsm: /d/m/a/7.tsm."),
+    ("metastore-raft", "error", "1.4.3", {"raft_db": True}, "1.3.9 is installed, and the meta directory still holds"),
+    ("metastore-cluster", "error", "1.4.3", {"peers": ["a:8088", "b:8088"]}, "belongs to a cluster of 2 (a:8088, b:8088)"),
     ("service-unknown", "error", "1.4.3", {"service__exists": False, "service__active": False}, "no service influxdb"),
     ("service-not-running", "error", "1.4.3", {"service__active": False, "processes": []}, "is not running"),
     (
@@ -178,9 +178,9 @@ FIRES = [
         "influxdb.conf cannot be used: line 3",
     ),
     ("config-unreadable", "error", "1.4.3", {"settings": None}, "was not read"),
-    ("api-credentials", "error", "1.4.3", {"api": silent("credentials")}, "could not be asked over HTTP"),
-    ("api-tls", "error", "1.4.3", {"api": silent("tls")}, "could not be asked over HTTP"),
-    ("api-unreachable", "error", "1.4.3", {"api": silent("unreachable")}, "could not be asked over HTTP"),
+    ("api-credentials", "error", "1.4.3", {"api": silent("credentials")}, "could not be queried"),
+    ("api-tls", "error", "1.4.3", {"api": silent("tls")}, "could not be queried"),
+    ("api-unreachable", "error", "1.4.3", {"api": silent("unreachable")}, "could not be queried"),
     (
         "api-off",
         "error",
@@ -188,8 +188,8 @@ FIRES = [
         {"api": silent("unreachable"), "settings": {"http": {"enabled": False}}},
         "The HTTP API is off",
     ),
-    ("api-unreachable", "error", "1.4.3", {"api": silent("server")}, "could not be asked over HTTP"),
-    ("api-unreachable", "error", "1.4.3", {"api": silent("library")}, "could not be asked over HTTP"),
+    ("api-unreachable", "error", "1.4.3", {"api": silent("server")}, "could not be queried"),
+    ("api-unreachable", "error", "1.4.3", {"api": silent("library")}, "could not be queried"),
     ("api-unreachable", "error", "1.4.3", {"api": silent(None, "MODULE FAILURE")}, "MODULE FAILURE"),
     (
         "shards-b1",
@@ -210,7 +210,7 @@ FIRES = [
         "error",
         "1.4.3",
         {"shards__formats": {"unknown": 1}, "shards__shards": [{**B1[0], "format": "unknown"}]},
-        "data folder: metrics/autogen/1",
+        "data directory: metrics/autogen/1",
     ),
     ("index-tsi1", "blocker", "1.4.3", {"shards__tsi1": ["/d/1/index"]}, "1 shard with a tsi1 index of 1.3"),
     (
@@ -234,7 +234,7 @@ FIRES = [
         {"owners__wal__user": "root"},
         "belongs to root, the service runs as influxdb",
     ),
-    ("backup-kind", "error", "1.8.10", {"backup_kind": "portable"}, "1.5 is the first release that can"),
+    ("backup-kind", "error", "1.8.10", {"backup_kind": "portable"}, "needs 1.5 or later"),
     ("backup-kind", "error", "1.4.3", {"backup_kind": "magic"}, "expected one of metadata, legacy, portable"),
     ("rollback-none", "blocker", "1.4.3", {"rollback": {"available": False, "reason": "gone"}}, "gone"),
 ]

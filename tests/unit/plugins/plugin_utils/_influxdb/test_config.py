@@ -279,8 +279,8 @@ def test_what_the_old_release_did_not_read_has_no_say(
 @pytest.mark.parametrize(
     ("source", "target", "old", "told"),
     [
-        ("1.4.3", "1.8.10", "[http]\nflux-enabled = true\n", "[http] flux-enabled (it is read from 1.7 on only"),
-        ("1.3.9", "1.4.3", "[http]\nfrobnicate = 1\n", "[http] frobnicate (no release from 0.10 to 1.12 reads it"),
+        ("1.4.3", "1.8.10", "[http]\nflux-enabled = true\n", "[http] flux-enabled (only 1.7 and later read it"),
+        ("1.3.9", "1.4.3", "[http]\nfrobnicate = 1\n", "[http] frobnicate (no version from 0.10 to 1.12 reads it"),
     ],
 )
 def test_an_unread_key_is_told_with_what_is_known_of_it(source: str, target: str, old: str, told: str) -> None:
@@ -390,7 +390,7 @@ def test_what_the_target_still_reads_is_carried(
 
 
 def test_no_release_before_1_0_is_a_target() -> None:
-    with pytest.raises(FleetError, match=r"0\.13\.0 is to read the configuration"):
+    with pytest.raises(FleetError, match=r"Cannot merge a configuration for 0\.13\.0"):
         merged("", "0.11.1", "0.13.0")
 
 
@@ -521,8 +521,8 @@ def test_no_secret_is_reported() -> None:
     ("texts", "named"),
     [
         (("a = ", "", ""), "The configuration is not valid TOML"),
-        (("", "a = ", ""), "of the old release prints is not valid TOML"),
-        (("", "", "a = "), "The packaged configuration of the new release is not valid TOML"),
+        (("", "a = ", ""), "old .influxd config. is not valid TOML"),
+        (("", "", "a = "), "The packaged configuration of the new version is not valid TOML"),
     ],
 )
 def test_the_text_with_the_mistake_is_named(texts: tuple[str, str, str], named: str) -> None:

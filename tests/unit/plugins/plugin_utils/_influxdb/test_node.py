@@ -126,9 +126,9 @@ def test_the_configuration_is_the_one_that_the_process_reads() -> None:
     ("answer", "why"),
     [
         ({"version": "1.4.3"}, ""),
-        ({"version": "1.3.9"}, "The server says that it is 1.3.9. Expected: 1.4.3."),
-        ({"msg": "refused"}, "The server does not answer as it should: refused"),
-        ({}, "The server does not answer as it should: no reason was given"),
+        ({"version": "1.3.9"}, "The server reports version 1.3.9. Expected: 1.4.3."),
+        ({"msg": "refused"}, "The server does not respond correctly: refused"),
+        ({}, "The server does not respond correctly: no reason was given"),
     ],
 )
 def test_an_answer_counts_if_it_is_of_the_release_that_is_wanted(answer: dict[str, Any], why: str) -> None:
@@ -323,7 +323,7 @@ def test_copies_of_lost_metadata_are_named() -> None:
     findings = [{"id": "metastore-lost", "message": "m"}, {"id": "x", "message": "y"}]
     found = {"files": [{"path": f"/srv/{number}"} for number in range(7)]}
     assert [one["message"] for one in influxdb_preflight.with_copies(findings, found)] == [
-        "m. Copies of metadata may be: /srv/0, /srv/1, /srv/2, /srv/3, /srv/4",
+        "m. Possible copies of the metadata: /srv/0, /srv/1, /srv/2, /srv/3, /srv/4",
         "y",
     ]
     assert "No copy of it was found" in influxdb_preflight.with_copies(findings, {"files": []})[0]["message"]

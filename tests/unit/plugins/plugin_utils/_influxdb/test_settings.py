@@ -78,7 +78,7 @@ def test_the_file_is_read_and_the_environment_overrides_it(
 @pytest.mark.parametrize(
     ("text", "environment", "version", "message"),
     [
-        ('[http]\nbind-address = "8086"', {}, "1.3.9", r"\[http\] bind-address is '8086', which says no host and port"),
+        ('[http]\nbind-address = "8086"', {}, "1.3.9", r"\[http\] bind-address is '8086', which is not a host and port"),
         ('bind-address = "h:99999"', {}, "1.3.9", "bind-address is 'h:99999'"),
         ("[http]\nhttps-enabled = 1", {}, "1.3.9", r"\[http\] https-enabled is not true or false"),
         ("", {"INFLUXDB_HTTP_HTTPS_ENABLED": "yes"}, "1.3.9", "INFLUXDB_HTTP_HTTPS_ENABLED is not true or false"),
@@ -119,7 +119,7 @@ def test_addresses_are_read_as_influxd_reads_them(bind: str, near: str | None) -
     if near:
         assert str(Address.of(bind, "it").near) == near
     else:
-        with pytest.raises(FleetError, match="with the brackets of IPv6"):
+        with pytest.raises(FleetError, match="is not a host and port"):
             Address.of(bind, "it")
 
 

@@ -187,7 +187,7 @@ def test_what_a_metastore_cannot_be(expected, bare):
     with pytest.raises(FleetError) as caught:
         reader.parse(files.backup(bare), "meta.00")
     assert expected in str(caught.value)
-    assert str(caught.value).startswith("meta.00 is no good metastore")
+    assert str(caught.value).startswith("meta.00 is not a valid metastore")
 
 
 def test_a_missing_file_is_told(tmp_path):

@@ -136,7 +136,7 @@ def test_a_kept_backup_is_proved_again(params):
 def test_a_kept_backup_that_changed_is_neither_used_nor_replaced(params):
     result = run(params, Program())
     shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), result["path"])
-    assert "has changed since it was proved" in str(refused(params, never))
+    assert "has changed since it was verified" in str(refused(params, never))
     os.remove(result["path"])
     assert "cannot be read" in str(refused(params, never))
 
@@ -159,7 +159,7 @@ def test_metadata_that_changes_meanwhile_is_backed_up_again(params):
 
 def test_metadata_that_changes_every_time_is_a_failure(params):
     program = Program(before=lambda number: change_metadata(params))
-    assert "during each of 2 backups" in str(refused(params, program, attempts=2))
+    assert "during every backup (attempts: 2)" in str(refused(params, program, attempts=2))
     assert len(program.ran) == 2
     assert os.listdir(params["dest"]) == []
 
@@ -199,12 +199,12 @@ def test_a_program_that_writes_no_backup_is_told(params):
 
 def test_a_shard_on_disk_that_the_backup_does_not_know(params):
     os.makedirs(os.path.join(params["data_dir"], "metrics", "forever", "22"))
-    assert 'shard 22 of "metrics"."forever" lies on disk' in str(refused(params, Program()))
+    assert 'shard 22 of "metrics"."forever" is on disk' in str(refused(params, Program()))
 
 
 def test_a_shard_that_has_nothing_but_a_write_ahead_log(params):
     os.makedirs(os.path.join(params["wal_dir"], "late", "default", "23"))
-    assert 'shard 23 of "late"."default" lies on disk' in str(refused(params, Program()))
+    assert 'shard 23 of "late"."default" is on disk' in str(refused(params, Program()))
 
 
 @pytest.mark.parametrize(

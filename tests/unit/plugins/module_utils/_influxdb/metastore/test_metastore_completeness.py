@@ -189,8 +189,8 @@ def test_what_a_stale_backup_loses_is_found(tmp_path):
     on_disk = proof.shards_on_disk([str(tmp_path / "data"), str(tmp_path / "wal")])
     assert on_disk == {("early", "default", 1), ("early", "default", 3), ("late", "default", 2)}
     assert proof.unknown_on_disk(on_disk, load(str(tmp_path / "meta" / "meta.db"))) == [
-        'shard 3 of "early"."default" lies on disk, and is missing',
-        'shard 2 of "late"."default" lies on disk, and is missing',
+        'shard 3 of "early"."default" is on disk, but missing from the backup',
+        'shard 2 of "late"."default" is on disk, but missing from the backup',
     ]
 
 
@@ -217,7 +217,7 @@ def test_shards_of_deleted_groups_may_lie_on_disk_and_are_not_listed(found):
 
 
 def test_a_shard_under_another_policy_is_another_shard(found):
-    assert proof.unknown_on_disk({("metrics", "forever", 7)}, found) == ['shard 7 of "metrics"."forever" lies on disk, and is missing']
+    assert proof.unknown_on_disk({("metrics", "forever", 7)}, found) == ['shard 7 of "metrics"."forever" is on disk, but missing from the backup']
 
 
 def test_what_can_be_named_without_a_metastore(folders):

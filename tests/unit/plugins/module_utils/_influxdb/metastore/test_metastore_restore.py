@@ -162,7 +162,7 @@ def test_the_new_release_may_have_gone_on_with_it(site):
 def test_an_older_metastore_is_not_the_one_that_was_restored(site):
     result = run(site, Program())
     write(result["path"], later(content_of(result["path"]), 43))
-    assert "no restore from this backup" in refused(site)
+    assert "not restored from this backup" in refused(site)
 
 
 def test_check_mode_predicts_and_writes_nothing(site):
@@ -215,7 +215,7 @@ def test_another_file_beside_the_backup(site):
 
 def test_a_backup_that_is_not_the_proved_one(site):
     shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), site["backup"])
-    assert "as when it was proved" in refused(site)
+    assert "as when it was verified" in refused(site)
     assert "not the backup in its folder" in refused(site, backup=site["backup"][:-1] + "1")
     os.remove(site["backup"])
     assert "no backup of the metastore" in refused(site)
@@ -224,7 +224,7 @@ def test_a_backup_that_is_not_the_proved_one(site):
 @pytest.mark.parametrize("name", sorted(set(os.listdir(files.DAMAGED)) - {"onebyte.meta.00"}))
 def test_a_damaged_backup_even_if_it_is_the_expected_one(site, name):
     shutil.copy(os.path.join(files.DAMAGED, name), site["backup"])
-    assert "no good metastore" in refused(site, sha256=sha256(site["backup"]))
+    assert "not a valid metastore" in refused(site, sha256=sha256(site["backup"]))
 
 
 def test_metadata_that_changed_since_the_backup(site):
@@ -234,12 +234,12 @@ def test_metadata_that_changed_since_the_backup(site):
 
 def test_a_deleted_raft_db(site):
     os.remove(os.path.join(site["meta_dir"], "raft.db"))
-    assert "if the file was deleted" in refused(site)
+    assert "restore the directory from a backup" in refused(site)
 
 
 def test_a_meta_db_of_other_origin(site):
     write(os.path.join(site["meta_dir"], "meta.db"), metastore_in(files.meta_00()))
-    assert "no restore from this backup made" in refused(site)
+    assert "not restored from this backup" in refused(site)
 
 
 def test_a_meta_folder_that_is_not_there(site):
@@ -248,7 +248,7 @@ def test_a_meta_folder_that_is_not_there(site):
 
 @pytest.mark.parametrize("keep", ["{0}", "{0}/keep", "{0}/.."])
 def test_a_copy_inside_the_folder_itself(site, keep):
-    assert "lie in each other" in refused(site, keep=keep.format(site["meta_dir"]))
+    assert "overlap" in refused(site, keep=keep.format(site["meta_dir"]))
 
 
 def test_a_copy_of_another_state_is_not_replaced(site):
@@ -343,7 +343,7 @@ FAILURES = [
     (leave_raft, None, "raft.db is still there"),
     (restore_other, None, "differs from the backup in databases"),
     (restore_nothing, None, "differs from the backup in cluster_id, databases, users, max_shard_id"),
-    (restore_half, None, "no good metastore"),
+    (restore_half, None, "not a valid metastore"),
     (restore_no_file, None, "cannot be read"),
     (other_passwords, None, "differs from the backup in passwords"),
     (fail, None, "No space left"),

@@ -188,7 +188,7 @@ def test_none_does_nothing(params):
 def test_a_program_without_end_is_told(params):
     with pytest.raises(FleetError) as caught:
         run(params, Program(PORTABLE, Result(124, "", "")))
-    assert "no end after 60 seconds" in str(caught.value)
+    assert "timed out after 60 seconds" in str(caught.value)
 
 
 @pytest.fixture
@@ -220,7 +220,7 @@ def test_a_missing_file_is_found(damaged, name):
     """The restore passes over a missing archive and exits with 0."""
     verify, dest = damaged
     os.remove(os.path.join(dest, STAMP + name))
-    assert "{0}{1} is no good backup: it is missing".format(STAMP, name) in verify()
+    assert "{0}{1} is not a valid backup: it is missing".format(STAMP, name) in verify()
 
 
 def test_an_archive_with_other_content_is_found(damaged):
@@ -300,7 +300,7 @@ def test_a_shard_without_a_folder_is_in_no_backup(damaged, params, tmp_path):
     without_shard_4(dest)
     assert "shard 4 of 'metrics', policy 'one_week' is missing" in verify()
     data = tmp_path / "data"
-    assert "There is no folder" in verify(data_dir=str(data))
+    assert "There is no directory" in verify(data_dir=str(data))
     data.mkdir()
     result = run(params, never, verify_only=True, data_dir=str(data))
     assert (result["absent"], result["shards"]) == ([4], 8)
