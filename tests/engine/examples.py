@@ -17,6 +17,10 @@ EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"
 
 
 def run_examples(directory, *names, **variables):
+    return run_playbooks(directory, *(EXAMPLES / f"{name}.yml" for name in names), **variables)
+
+
+def run_playbooks(directory, *playbooks, **variables):
     """Run the playbooks in one process, and return the number of tasks that reported a change."""
     inventory = directory / "inventory.ini"
     inventory.write_text("[influxdb]\nnode ansible_host=127.0.0.1\n[influxdb_legacy]\nnode\n")
@@ -29,7 +33,7 @@ def run_examples(directory, *names, **variables):
         json.dumps(variables, default=str),
     ]
     done = subprocess.run(
-        [*command, *(EXAMPLES / f"{name}.yml" for name in names)],
+        [*command, *playbooks],
         env={**os.environ, "ANSIBLE_HOME": str(directory / "ansible"), "ANSIBLE_STDOUT_CALLBACK": "default"},
         stdin=subprocess.DEVNULL,
         capture_output=True,

@@ -74,11 +74,29 @@ def write_nodes(tree, dest, scratch):
             archive.add(host.folder, ".")
 
 
+def write_snapshot(dest, directory):
+    """Archive a server together with the snapshot of a restart that has no verdict yet."""
+    with Influxd(directory / "server", default_binary()) as server:
+        server.query("CREATE DATABASE db")
+        server.write("db", (dest.parent / "points.txt").read_text())
+        server.flush()
+        change = released("tests.engine.change").Change(server, directory / "backup")
+        change.check()
+        change.restart()
+    (directory / "origin").write_text(str(directory))
+    subprocess.run(
+        ["tar", "-czSf", dest / "snapshot.tar.gz", "--exclude=influxd.log", "-C", directory, "."], check=True
+    )
+    change.conclude()
+
+
 def main(tree, dest):
     with tempfile.TemporaryDirectory() as scratch:
         write_plan_and_reports(tree, dest, Path(scratch))
         write_fingerprints(dest, scratch)
         write_nodes(tree, dest, scratch)
+        if (tree / "tests/engine/change.py").exists():
+            write_snapshot(dest, Path(scratch, "snapshot"))
 
 
 if __name__ == "__main__":

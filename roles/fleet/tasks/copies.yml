@@ -11,7 +11,7 @@
   ansible.builtin.command:
     argv: [mv, -T, --, "{{ fleet_copies.path }}", "{{ fleet_copies.path }}~{{ __fleet_run_id }}-{{ fleet_copies.attempt }}"]
   vars:
-    __fleet_run_id: "{{ __fleet_run.id | default(now(utc=true, fmt='%Y%m%dT%H%M%SZ')) }}"
+    __fleet_run_id: "{{ hostvars['localhost'].fleet_run.id | default(now(utc=true, fmt='%Y%m%dT%H%M%SZ')) }}"
   changed_when: true
   when: __fleet_used.stat.exists
 

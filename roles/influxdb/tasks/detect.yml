@@ -42,7 +42,7 @@
     - not influxdb_node | dbfleet.upgrade.influxdb('served_from', __influxdb_inspection.folders, __influxdb_info)
 
 - name: Read the package from the node's repositories
-  ansible.builtin.include_tasks: offer.yml
+  ansible.builtin.include_tasks: read_repository_package.yml
   when:
     - influxdb_offer.source | default('') == 'repository'
     - influxdb_node.resume is none

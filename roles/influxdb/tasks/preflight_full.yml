@@ -23,5 +23,5 @@
     - (fleet_kept.unfinished or fleet_kept.last) is not none
 
 - name: Verify an earlier, unverified change
-  ansible.builtin.include_tasks: unproved.yml
+  ansible.builtin.include_tasks: verify_earlier_change.yml
   when: influxdb_unproved | length > 0

@@ -1,6 +1,6 @@
 ---
 - name: Save the verdict of an earlier, unverified change
-  ansible.builtin.include_tasks: settle.yml
+  ansible.builtin.include_tasks: save_earlier_verdict.yml
   when: influxdb_unproved | length > 0
 
 - name: Stage the target and rollback packages

@@ -15,7 +15,7 @@
   when: fleet_plan_node.state == 'upgrade'
 
 - name: Save the verdict of an earlier, unverified change
-  ansible.builtin.include_tasks: settle.yml
+  ansible.builtin.include_tasks: save_earlier_verdict.yml
   when:
     - fleet_plan_node.state == 'nothing'
     - influxdb_unproved | length > 0

@@ -6,5 +6,5 @@
 - name: Compare the data with its baseline
   ansible.builtin.include_tasks: data_node_step.yml
   vars:
-    influxdb_enterprise_step: unproved
+    influxdb_enterprise_step: verify_earlier_change
     influxdb_enterprise_step_host: "{{ inventory_hostname }}"

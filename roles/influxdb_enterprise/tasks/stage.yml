@@ -8,7 +8,7 @@
 - name: Record the verdict of an unverified earlier change
   ansible.builtin.include_role:
     name: dbfleet.upgrade.influxdb
-    tasks_from: settle
+    tasks_from: save_earlier_verdict
     rolespec_validate: false
   when: influxdb_unproved | length > 0
 

@@ -24,7 +24,7 @@
 - name: Record the verdict of an unverified earlier change
   ansible.builtin.include_role:
     name: dbfleet.upgrade.influxdb
-    tasks_from: settle
+    tasks_from: save_earlier_verdict
     rolespec_validate: false
   when:
     - fleet_plan_node.state == 'nothing'

@@ -21,7 +21,7 @@
 - name: Read the repository's package for a node that already runs the target
   ansible.builtin.include_role:
     name: dbfleet.upgrade.influxdb
-    tasks_from: offer
+    tasks_from: read_repository_package
   when:
     - influxdb_node.version == fleet_target_version
     - influxdb_offer.source | default('') == 'repository'

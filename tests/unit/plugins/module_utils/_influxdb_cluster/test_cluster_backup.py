@@ -193,13 +193,13 @@ def swap(dest):
 @pytest.mark.parametrize(
     "damage, told",
     [
-        (lambda dest: os.remove(os.path.join(dest, STAMP + ".s4.tar.gz")), ".s4.tar.gz is no good backup: it is missing"),
-        (lambda dest: os.remove(os.path.join(dest, STAMP + ".meta")), ".meta is no good backup: it is missing"),
-        (cut(".meta", 0), ".meta is no good backup"),
-        (cut(".meta", 700), ".meta is no good backup"),
-        (cut(".s4.tar.gz", 200), ".s4.tar.gz is no good backup"),
-        (cut(".manifest", 200), ".manifest is no good backup: it cannot be understood"),
-        (swap, ".s2.tar.gz is no good backup: it holds metrics/keep/1/"),
+        (lambda dest: os.remove(os.path.join(dest, STAMP + ".s4.tar.gz")), ".s4.tar.gz is not a valid backup: it is missing"),
+        (lambda dest: os.remove(os.path.join(dest, STAMP + ".meta")), ".meta is not a valid backup: it is missing"),
+        (cut(".meta", 0), ".meta is not a valid backup"),
+        (cut(".meta", 700), ".meta is not a valid backup"),
+        (cut(".s4.tar.gz", 200), ".s4.tar.gz is not a valid backup"),
+        (cut(".manifest", 200), ".manifest is not a valid backup: it cannot be understood"),
+        (swap, ".s2.tar.gz is not a valid backup: it holds metrics/keep/1/"),
         (lambda dest: shutil.copy(os.path.join(dest, MANIFEST), os.path.join(dest, "older.manifest")), "it has 2 manifests"),
         (lambda dest: change_manifest(dest, lambda manifest: manifest.update(limited=True)), "only part of the cluster"),
     ],
@@ -221,5 +221,5 @@ def test_a_proved_backup_that_changed_is_not_replaced(dest):
     cluster = Cluster(WRITTEN)
     make(cluster, dest)
     cut(".s4.tar.gz", 200)(dest)
-    assert "it has changed since the backup was proved" in str(refusal(cluster, dest))
+    assert "it has changed since the backup was verified" in str(refusal(cluster, dest))
     assert len(cluster.ran) == 1

@@ -109,7 +109,7 @@ def test_a_password_is_never_given_on_a_command_line(folder):
 def test_a_backup_that_is_not_whole_is_refused(folder, tmp_path):
     refused("no-backup", Cluster(), str(tmp_path))
     os.remove(os.path.join(folder, STAMP + ".s4.tar.gz"))
-    assert ".s4.tar.gz is no good backup" in refused(None, Cluster(), folder)
+    assert ".s4.tar.gz is not a valid backup" in refused(None, Cluster(), folder)
 
 
 def failure(cluster, folder):

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks i
     check,
     series_limits,
 )
+from ansible_collections.dbfleet.upgrade.tests.tools import finding_ids
 
 GIB = 1024**3
 
@@ -149,10 +150,28 @@ FIRES = [
         {"version": "0.12.2", "package__version": "0.12.2", "server__measurements": {"a": ["cpu", "disk io", "x,y"]}},
         'no data for 2 measurements with a space or comma in the name: "disk io" of a',
     ),
-    ("shards-hidden", "error", "1.4.3", {"shards__misread": ["/w/m/_series"]}, "hides different real shards at each start"),
-    ("shards-interrupted", "error", "1.4.3", {"shards__others": ["/d/m/a/7.tsm", "/d/m/a/x"]}, "influx_tsm: /d/m/a/7.tsm."),
+    (
+        "shards-hidden",
+        "error",
+        "1.4.3",
+        {"shards__misread": ["/w/m/_series"]},
+        "hides different real shards at each start",
+    ),
+    (
+        "shards-interrupted",
+        "error",
+        "1.4.3",
+        {"shards__others": ["/d/m/a/7.tsm", "/d/m/a/x"]},
+        "influx_tsm: /d/m/a/7.tsm.",
+    ),
     ("metastore-raft", "error", "1.4.3", {"raft_db": True}, "1.3.9 is installed, and the meta directory still holds"),
-    ("metastore-cluster", "error", "1.4.3", {"peers": ["a:8088", "b:8088"]}, "belongs to a cluster of 2 (a:8088, b:8088)"),
+    (
+        "metastore-cluster",
+        "error",
+        "1.4.3",
+        {"peers": ["a:8088", "b:8088"]},
+        "belongs to a cluster of 2 (a:8088, b:8088)",
+    ),
     ("service-unknown", "error", "1.4.3", {"service__exists": False, "service__active": False}, "no service influxdb"),
     ("service-not-running", "error", "1.4.3", {"service__active": False, "processes": []}, "is not running"),
     (
@@ -509,10 +528,9 @@ def test_every_kind_of_backup_has_a_first_release() -> None:
 
 
 def test_every_check_is_explained() -> None:
-    text = (Path(__file__).resolve().parents[5] / "docs" / "influxdb.md").read_text(encoding="utf-8")
-    rows = [line.split("|") for line in text.splitlines() if line.startswith("| `")]
-    told = {(id_.strip(" `"), row[2].strip()) for row in rows for id_ in row[1].split(",")}
-    assert {(one.id, one.severity) for one in CHECKS} <= told
+    catalogue = finding_ids.catalogue(Path(__file__).resolve().parents[5])
+    described = {**catalogue["fleet"], **catalogue["influxdb"]}
+    assert [one.id for one in CHECKS if one.severity not in described[one.id]["severity"]] == []
 
 
 def test_a_server_without_a_wal_directory_yet_is_healthy() -> None:

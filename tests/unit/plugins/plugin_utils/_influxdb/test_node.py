@@ -326,7 +326,7 @@ def test_copies_of_lost_metadata_are_named() -> None:
         "m. Possible copies of the metadata: /srv/0, /srv/1, /srv/2, /srv/3, /srv/4",
         "y",
     ]
-    assert "No copy of it was found" in influxdb_preflight.with_copies(findings, {"files": []})[0]["message"]
+    assert "No copy was found" in influxdb_preflight.with_copies(findings, {"files": []})[0]["message"]
 
 
 @pytest.mark.parametrize(("kind", "backup"), [("metadata", 20), ("legacy", 5320), ("none-acknowledged", 20)])

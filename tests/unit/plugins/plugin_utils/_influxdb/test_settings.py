@@ -78,7 +78,12 @@ def test_the_file_is_read_and_the_environment_overrides_it(
 @pytest.mark.parametrize(
     ("text", "environment", "version", "message"),
     [
-        ('[http]\nbind-address = "8086"', {}, "1.3.9", r"\[http\] bind-address is '8086', which is not a host and port"),
+        (
+            '[http]\nbind-address = "8086"',
+            {},
+            "1.3.9",
+            r"\[http\] bind-address is '8086', which is not a host and port",
+        ),
         ('bind-address = "h:99999"', {}, "1.3.9", "bind-address is 'h:99999'"),
         ("[http]\nhttps-enabled = 1", {}, "1.3.9", r"\[http\] https-enabled is not true or false"),
         ("", {"INFLUXDB_HTTP_HTTPS_ENABLED": "yes"}, "1.3.9", "INFLUXDB_HTTP_HTTPS_ENABLED is not true or false"),

@@ -217,7 +217,9 @@ def test_shards_of_deleted_groups_may_lie_on_disk_and_are_not_listed(found):
 
 
 def test_a_shard_under_another_policy_is_another_shard(found):
-    assert proof.unknown_on_disk({("metrics", "forever", 7)}, found) == ['shard 7 of "metrics"."forever" is on disk, but missing from the backup']
+    assert proof.unknown_on_disk({("metrics", "forever", 7)}, found) == [
+        'shard 7 of "metrics"."forever" is on disk, but missing from the backup'
+    ]
 
 
 def test_what_can_be_named_without_a_metastore(folders):

@@ -1,0 +1,25 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Ansible only notices a missing task file when it reaches the include, which may be in the middle of a rollback."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def test_every_literal_include_exists():
+    included = []
+    for file in (*ROOT.glob("roles/*/tasks/*.yml"), *ROOT.glob("playbooks/*.yml")):
+        text = file.read_text(encoding="utf-8")
+        included += [
+            file.parent / name for name in re.findall(r"(?:include|import)_tasks:\s+(?:file: )?([\w/]+\.yml)", text)
+        ]
+        for role, name in re.findall(r"name: dbfleet\.upgrade\.(\w+)\s+tasks_from: (\w+)", text):
+            included.append(ROOT / "roles" / role / "tasks" / f"{name}.yml")
+    assert included
+    assert [path for path in included if not path.exists()] == []
