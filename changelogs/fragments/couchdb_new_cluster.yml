@@ -2,11 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - >-
-    cloudant_to_new_cluster - new playbook and role that move the databases of Cloudant Local or Apache CouchDB into a new cluster by replication,
-    while applications use the old one, and prove that every document arrived.
-  - couchdb_compare - new module that proves that databases and their copies in another cluster hold the same documents.
-  - couchdb_info - new module that shows which databases a server of CouchDB or Cloudant Local has.
-  - couchdb_replication - new module that has a new cluster of CouchDB replicate databases from an old one.
-  - couchdb_security - new module that gives replicated databases the access rights of their sources.
-  - couchdb_views - new module that has the views of databases built before somebody has to wait for them.
+  - cloudant_to_new_cluster - new playbook and role that replicate live Cloudant Local or CouchDB databases into a new cluster and verify every document.
+  - couchdb_compare - new module that compares the documents of databases in two clusters.
+  - couchdb_info - new module that lists the databases of a CouchDB or Cloudant Local server.
+  - couchdb_replication - new module that replicates databases from an old cluster into a new one.
+  - couchdb_security - new module that copies the access rights of replicated databases.
+  - couchdb_views - new module that builds views before clients need them.

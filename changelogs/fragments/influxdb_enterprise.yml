@@ -2,16 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - >-
-    influxdb_enterprise - new playbook and role for clusters of InfluxDB Enterprise and of the open InfluxDB Cluster, node by node while they serve,
-    and back.
-  - haproxy_server - new module that takes a server of an HAProxy out of service and puts it back.
-  - influxdb_cluster_backup - new module that makes a full backup of a cluster of InfluxDB Enterprise and proves that it is whole.
-  - influxdb_cluster_member - new module that adds meta and data nodes to a cluster of InfluxDB, and removes them.
-  - influxdb_cluster_restore - new module that restores such a backup into an empty cluster and sees that every shard is there again.
-  - influxdb_cluster_shard - new module that copies a shard to a data node, or removes a copy, and never the last one.
-  - influxdb_cluster_truncate - new module that closes the current shards of a cluster of InfluxDB for new points.
-  - influxdb_hinted_handoff_info - new module that sees whether data nodes still keep writes for one that was away.
+  - influxdb_enterprise - new playbook and role for rolling upgrades and rollbacks of InfluxDB Enterprise and InfluxDB Cluster.
+  - haproxy_server - new module that drains and enables an HAProxy server.
+  - influxdb_cluster_backup - new module that takes and verifies a full backup of an InfluxDB Enterprise cluster.
+  - influxdb_cluster_member - new module that adds and removes meta and data nodes.
+  - influxdb_cluster_restore - new module that restores a full backup into an empty cluster and checks every shard.
+  - influxdb_cluster_shard - new module that copies a shard to a data node, or removes a replica other than the last.
+  - influxdb_cluster_truncate - new module that truncates the hot shards of a cluster.
+  - influxdb_hinted_handoff_info - new module that reports the hinted handoff queues of data nodes.
 bugfixes:
-  - node_info - a service whose program is a script is no longer said to start with other arguments than it runs with.
-  - influxdb_cluster_info - a member whose release the meta nodes forget for a moment is no longer said to be down.
+  - node_info - no longer reports changed arguments for a service that is started by a script.
+  - influxdb_cluster_info - no longer reports a member as down when the meta nodes briefly lack its version.

@@ -2,11 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - >-
-    influxdb_rebalance - new playbook and role that spread the shards of a cluster of InfluxDB over its data nodes, for example after one was added.
-  - influxdb_cluster_rebalance - new module that plans and makes the copies.
+  - influxdb_rebalance - new playbook and role that distribute a cluster's shards over its data nodes.
+  - influxdb_cluster_rebalance - new module that plans and runs the shard copies of a rebalance.
 bugfixes:
-  - influxdb_cluster_shard - a copy during which something was written or deleted does not count, and is removed.
-  - >-
-    influxdb_fingerprint - InfluxDB Cluster leaves out values now and then, where one of its data nodes has nothing of that time. These are counted in
-    another way before they are called missing.
+  - influxdb_cluster_shard - discards a new replica if the shard had writes or deletes during the copy.
+  - influxdb_fingerprint - recounts before it reports a loss, because InfluxDB Cluster sometimes omits values if a data node has none for that time.

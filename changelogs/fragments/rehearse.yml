@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - rehearsals - ``make real`` runs upgrades there and back in containers, with the vendor's packages that a user kept.
+  - tests - ``make real`` runs upgrades and rollbacks in containers, with your own vendor packages.

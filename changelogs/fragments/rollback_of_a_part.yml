@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 bugfixes:
-  - rollback - a node that an upgrade did not get to was taken back one release further than the others of its cluster. It stays where it is.
+  - rollback - a node that an upgrade did not reach is no longer rolled back to an earlier version than the rest of its cluster.

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 major_changes:
-  - influxdb - nodes with rpm are upgraded and taken back as those with dpkg are, also both in one run.
-  - cloudant_db - the same for nodes of CouchDB.
-  - influxdb_enterprise, influxdb_legacy and cloudant_lb - the same for clusters of InfluxDB, InfluxDB 0.7 and 0.8, and HAProxy.
+  - rpm - upgrades and rollbacks support rpm nodes for InfluxDB, CouchDB and HAProxy. One run can mix rpm and dpkg nodes.
 minor_changes:
-  - fleet_package - reads rpm packages too.
+  - fleet_package - reads rpm packages.

@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - node_swap - starts one program less while the service is down.
+  - node_swap - runs one command fewer while the service is down.

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
-  - all paths - a run needs fewer tasks for each node.
-  - influxdb role - looks at a node in one call, and once at one that has its release and serves it.
-  - fleet_package - remembers in ``cache_dir`` what it read of a package, and unpacks the same one once.
+  - all paths - a run needs fewer tasks per node.
+  - influxdb role - inspects a node in one module call, and only once if it already runs the target.
+  - fleet_package - caches a package's metadata in ``cache_dir``.
 bugfixes:
-  - influxdb role - finds data that was moved away under a running server also once the server has made a folder for its own measurements there.
+  - influxdb role - detects a data directory that was moved under a running server, even after the server has recreated ``_internal``.
