@@ -1,5 +1,5 @@
 ---
-- name: Move the data of InfluxDB servers into a cluster, while clients write
+- name: Migrate InfluxDB OSS servers into a cluster
   ansible.builtin.import_playbook: _engine.yml
   vars:
     fleet_group: influxdb

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role influxdb_to_enterprise to its own functions."""
+"""Exposes the functions of the role influxdb_to_enterprise."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ DOCUMENTATION = r"""
 name: influxdb_to_enterprise
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a server of InfluxDB whose data moves into a cluster
+short_description: Compute the facts and findings of a migration into an InfluxDB cluster
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise/moving.py) to what the modules saw of both sides.
-  - Made for the role P(dbfleet.upgrade.influxdb_to_enterprise#role). The functions may change with any release.
+  - Applies a pure function to module results from the server and the cluster.
+  - Internal to the role P(dbfleet.upgrade.influxdb_to_enterprise#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -51,6 +51,27 @@ FUNCTIONS = {
         "to_note",
         "with_metadata",
         "writers",
+    ),
+    "_influxdb_join.checks": (
+        "cluster_findings",
+        "data_findings",
+        "host_findings",
+        "input_findings",
+        "package_findings",
+        "resume_findings",
+        "rollback_findings",
+    ),
+    "_influxdb_join.config": ("config_facts", "node_config"),
+    "_influxdb_join.facts": (
+        "free_space",
+        "is_member",
+        "join_changes",
+        "join_endpoints",
+        "join_node",
+        "join_plan",
+        "peers",
+        "rebalance_notes",
+        "with_data_nodes",
     ),
 }
 

@@ -9,18 +9,17 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_metadata
-short_description: Make the databases, users and continuous queries of one InfluxDB server on another one
+short_description: Copy the databases, users and continuous queries of an InfluxDB server
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Makes what another server has and this one, or the cluster of this data node, lacks. That is databases, retention policies, users with
-    their rights, and continuous queries. No points are copied; M(dbfleet.upgrade.influxdb_transfer) does that afterwards.
-  - Never takes anything away. A retention policy that is there keeps points at least as long as it did, and users keep their rights. What
-    stays different is in RV(different).
+  - Creates the databases, retention policies, users, privileges and continuous queries that this server or cluster
+    lacks. No points are copied; M(dbfleet.upgrade.influxdb_transfer) does that afterwards.
+  - Never shortens a retention policy or revokes a privilege. Remaining differences are in RV(different).
   - InfluxQL does not expose passwords, so only users in O(passwords) are created, and the others are named in RV(without_password). For
     InfluxDB Cluster, M(dbfleet.upgrade.influxdb_cluster_users) can create them first from their hashes.
-  - Subscriptions are not made. Each sends points to a place that may not be meant to have them twice.
+  - Subscriptions are not copied, because their destinations would receive points twice.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.influxdb.host
@@ -28,28 +27,34 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says what would be made.
+    description: Reports what would be created.
 options:
   metadata:
-    description: What the other server has, as RV(dbfleet.upgrade.influxdb_info#module:metadata) of it. Leave out what you do not want.
+    description: The source's RV(dbfleet.upgrade.influxdb_info#module:metadata), or a part of it.
     type: dict
     required: true
   replication:
-    description: How many copies retention policies want, at least. V(0) is the number that the other server has, where it is V(1).
+    description: The minimum replication factor. V(0) uses the source's.
     type: int
     default: 0
   passwords:
-    description: Password by user. Those of users that are there already are not changed.
+    description: Passwords by user name. Existing users keep theirs.
     type: dict
     default: {}
   continuous_queries:
-    description: Whether to make continuous queries too. They begin to work at once, on the points that are there.
+    description: Whether to create the continuous queries. They start running at once.
     type: bool
     default: true
+  write_limits:
+    description:
+      - Whether to set the C(FUTURE LIMIT) and C(PAST LIMIT) of retention policies. Do so after the last transfer, which they would reject.
+      - Limits that a target before 1.12 cannot have are always reported in RV(different).
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
-- name: Look at the old server
+- name: Read the old server's metadata
   dbfleet.upgrade.influxdb_info:
     host: old.example.com
     username: admin
@@ -57,7 +62,7 @@ EXAMPLES = r"""
   delegate_to: localhost
   register: influxdb_old
 
-- name: Make the same databases and users in a cluster, with two copies of all points
+- name: Create its databases and users in a cluster, with two replicas
   dbfleet.upgrade.influxdb_metadata:
     host: data1.example.com
     username: admin
@@ -71,29 +76,29 @@ EXAMPLES = r"""
 
 RETURN = r"""
 databases:
-  description: The databases that were there before.
+  description: The databases that already existed.
   returned: success
   type: list
   elements: str
 made:
-  description: What was made, or would be in check mode.
+  description: What was created, or would be in check mode.
   returned: success
   type: list
   elements: str
   sample: [database metrics, retention policy one_week of database metrics, user telegraf, WRITE for user telegraf on database metrics]
 different:
-  description: What was there already, and stays different.
+  description: The differences that remain.
   returned: success
   type: list
   elements: str
   sample: [retention policy autogen of database metrics keeps points for 0s and not 720h0m0s]
 without_password:
-  description: Users that are missing, as O(passwords) does not have them.
+  description: Users that were not created because O(passwords) lacks them.
   returned: success
   type: list
   elements: str
 reason:
-  description: Why the server could not be asked (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
+  description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
   type: str
 """
@@ -114,6 +119,7 @@ OPTIONS = {
     "replication": {"type": "int", "default": 0},
     "passwords": {"type": "dict", "default": {}, "no_log": True},
     "continuous_queries": {"type": "bool", "default": True},
+    "write_limits": {"type": "bool", "default": False},
 }
 SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 

@@ -58,11 +58,11 @@ class Migration:
         own = {"data_nodes": nodes, "state_dir": str(self.directory), "patience": 5, "settle": 0}
         return {**defaults, **dirs, **own, **options}
 
-    def metadata(self, passwords=None):
+    def metadata(self, passwords=None, write_limits=False):
         stored = stored_metadata.as_shown(metastore.load(str(self.source.meta_dir / "meta.db")))
         params = {"metadata": stored, "replication": 2, "passwords": passwords or {}, "continuous_queries": True}
         client = connect(self.params(host=self.target.host, port=self.target.port))
-        return metadata_copy.copy_metadata(params, client, False)
+        return metadata_copy.copy_metadata({**params, "write_limits": write_limits}, client, False)
 
     def write_to_target(self, lines):
         """Write as a client, and wait for all replicas."""

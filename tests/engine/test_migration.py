@@ -200,9 +200,33 @@ def test_query_limits_of_the_target(server, start_server, tmp_path):
     migration.metadata()
     migration.transfer()
     assert migration.counts() == EQUAL
-    server.write("a", points("wide,t={n} v=1"))
+
+
+@pytest.mark.parametrize("target_index", ["inmem", "tsi1"])
+def test_a_measurement_above_max_select_series_is_read_in_parts(migration, server, target_index):
+    for node in migration.nodes:
+        node.config.setdefault("data", {})["index-version"] = target_index
+        node.config["coordinator"] = {"max-select-series": 5}
+        node.restart()
+    tagged = [f"wide,dc=o'{number % 3},host=h{number} v=1,dc=2 1" for number in range(60)]
+    server.write("db", [*tagged, "wide v=1 1", "wide,host=a\rb v=1 1", "wide,zone=z v=1 1"])
     migration.transfer()
-    assert "max-select-series" in objection(migration.compare()["comparison"])
+    assert migration.counts() == EQUAL
+    migration.write_to_target(["wide v=2 1", "wide,dc=new v=1 1"])
+    migration.target.query("DROP SERIES FROM wide WHERE host = 'h7'", "db")
+    assert migration.counts() == (2, 1, 1)
+
+
+def test_write_limits_are_set_after_the_transfer(migration, server):
+    if "pastWriteLimit" not in server.query("SHOW RETENTION POLICIES ON db")[0]["columns"] or migration.cluster:
+        pytest.skip("needs InfluxDB 1.12 on both sides")
+    server.write("db", points("m v={n}"))
+    server.query("ALTER RETENTION POLICY autogen ON db DURATION INF FUTURE LIMIT 1h PAST LIMIT 2h")
+    migration.metadata()
+    migration.transfer()
+    assert [migration.metadata(write_limits=True)["changed"] for _run in range(2)] == [True, False]
+    assert migration.target.query("SHOW RETENTION POLICIES ON db")[0]["values"][0][4:6] == ["1h0m0s", "2h0m0s"]
+    assert migration.counts() == EQUAL
 
 
 def test_each_data_node_is_read(migration, server, start_server):

@@ -17,6 +17,7 @@ from dbfleet_lab import production
 from dbfleet_lab.clients import Writer
 from dbfleet_lab.influx import Influx
 from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.production_model import Model
 from dbfleet_lab.shell import LabError
 
 ADMIN = ("admin", "lab-admin-pw")
@@ -30,11 +31,11 @@ class Server(Fleet):
     playbook: ClassVar[str] = "influxdb"
     cluster: Fleet | None = None
 
-    def move(self, **extra: Any) -> Run:
+    def move(self, *options: str, playbook: str = "influxdb_to_enterprise", **extra: Any) -> Run:
         """Start a run."""
         assert self.cluster
         settings = {**PASSWORDS, "influxdb_to_enterprise_watch": 2, **extra}
-        return self.start("-i", str(self.cluster.inventory), playbook="influxdb_to_enterprise", **settings)
+        return self.start("-i", str(self.cluster.inventory), *options, playbook=playbook, **settings)
 
     def state(self) -> str:
         """Return what systemd says of the service."""
@@ -91,7 +92,7 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
 @pytest.mark.parametrize(
     "words",
     [
-        task("influxdb_to_enterprise", "Write down on the server which databases of the cluster are its own"),
+        task("influxdb_to_enterprise", "Save the migration state"),
         "transfer: ",
         task("influxdb_to_enterprise", "Compare every value with each data node"),
     ],
@@ -169,23 +170,29 @@ def test_a_data_node_that_is_away_while_data_is_copied_has_it_later(server: Serv
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
-def test_partial_comparison_stops_the_source_only_if_accepted(server: Server) -> None:
-    partial = {"influxdb_to_enterprise_finish": True, "influxdb_fingerprint_row_budget": 10}
-    run = server.move(**partial).wait()
-    assert (run.code != 0, run.statuses()) == (True, {"old1": "unverified"}), run.text
+DAMAGE = """\
+influxd backup -database metrics -since 2200-01-01T00:00:00Z $(mktemp -d)
+printf XXXX | dd of=$(ls /var/lib/influxdb/data/metrics/autogen/*/*.tsm | head -1) bs=1 seek=5 conv=notrunc"""
+
+
+def test_a_damaged_shard_stops_the_source_only_if_accepted(server: Server) -> None:
+    server.sh("old1", DAMAGE)
+    run = server.move(influxdb_to_enterprise_finish=True).wait()
+    assert "verification-partial" in run.nodes["old1"]["reason"], run.text
     assert server.state().split() == ["active", "enabled"]
-    accepted = server.move(fleet_accept=["verification-partial"], **partial).wait()
-    assert accepted.code == 0, accepted.text
-    assert "only partly compared, which was accepted" in accepted.report["verdict"]
+
+    accepted = server.move(fleet_accept=["verification-partial"], influxdb_to_enterprise_finish=True).wait()
+    assert (accepted.code, accepted.nodes["old1"]["data"]) == (0, "partly"), accepted.text
     assert server.state().split() == ["inactive", "disabled"]
 
 
 ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; systemctl restart influxdb"
 
 
-@pytest.mark.skipif(not os.environ.get("DBFLEET_LAB_PACKAGES"), reason="needs real packages of InfluxDB Cluster")
-def test_production_data_with_authentication_and_a_client_that_switches(fleet: Callable[..., Any]) -> None:
-    """No user's password is given, and that of the cluster's administrator is also the name of a database."""
+def production_server(fleet: Callable[..., Any]) -> tuple[Server, Model]:
+    """Start real servers with authentication. The password of the cluster's administrator is also the name of a database."""
+    if not os.environ.get("DBFLEET_LAB_PACKAGES"):
+        pytest.skip("needs real packages of InfluxDB Cluster")
     root = ("root", production.TELEMETRY)
     login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}
     options = ("--version", "1.8.10", "--auth", "--prefix", "old", "--data", "none")
@@ -198,7 +205,14 @@ def test_production_data_with_authentication_and_a_client_that_switches(fleet: C
         server.cluster.sh(node, ENABLE_AUTH)
     old = Influx(server.address("old1"), ADMIN)
     flush = "influxd backup -database telemetry -since 2200-01-01T00:00:00Z $(mktemp -d)"
-    model = production.load(old, os.environ.get("DBFLEET_SIZE", "tiny"), flush=lambda: server.sh("old1", flush))
+    model = production.load(old, os.environ.get("DBFLEET_SIZE", "full"), flush=lambda: server.sh("old1", flush))
+    return server, model
+
+
+def test_production_data_with_authentication_and_a_client_that_switches(fleet: Callable[..., Any]) -> None:
+    """No user's password is given."""
+    server, model = production_server(fleet)
+    old = Influx(server.address("old1"), ADMIN)
     with Clients(old, model, ("write", "overwrite", "backfill")):
         first = server.move(influxdb_to_enterprise_passwords={}).wait()
     assert (first.code, first.statuses()) == (0, {"old1": "waiting"}), first.text

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record, service_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import SELINUX, Starting
@@ -29,6 +30,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NODE_CONFIG = "data_node.conf"
+TRANSFER_WAIT = 3600
 
 
 def converge(params, check_mode, make_node=node_from):
@@ -84,7 +86,8 @@ class Conversion(object):
         # type: (str, bool) -> Dict[str, Any]
         steps = self._steps(state)
         if not check_mode:
-            for step in steps:
+            # A transfer that waits for the data node can only end once the node is up.
+            for step in steps + [self._end_transfer] if state == "data_node" else [self._end_transfer] + steps:
                 step()
         began = self._known["began"]
         return {"changed": bool(steps), "phase": self._known["phase"], "seconds": began and round(self._node.now() - began, 3)}
@@ -116,6 +119,12 @@ class Conversion(object):
         if damaged:
             raise FleetError("Rollback is unavailable. Missing or changed: {0}".format(some(damaged)), reason="rollback-removed")
         return list(steps[state][phase])
+
+    def _end_transfer(self):
+        # type: () -> None
+        """The transfer of a killed run must not outlive a rollback: it would write to the restored server."""
+        if not State({"state_dir": self._state_dir, "data_nodes": []}, False).cancel(TRANSFER_WAIT):
+            raise FleetError("An earlier transfer is still running", remedy="run again when it has ended", reason="running")
 
     def _record(self, **changes):
         # type: (Any) -> None

@@ -14,7 +14,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.job import PROGRESS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
 
@@ -46,7 +46,7 @@ class Call(object):
         # type: (Any, Dict[str, Any], bool, Callable[[Callable[[], None], str], None]) -> None
         self._kind, self._params, self._check_mode, self._spawn = kind, params, check_mode, spawn
         self._state = State(params, check_mode)
-        self._lock = Lock(os.path.join(self._state.directory, "lock"))
+        self._lock = self._state.lock
         self._identity = dict({name: params.get(name) for name in IDENTITY}, job=kind.NAME)
         self._began = time.time()
         self._started = None  # type: Optional[bool]
@@ -92,11 +92,8 @@ class Call(object):
     def _end_abandoned_comparison(self):
         # type: () -> None
         """A comparison that an interrupted run left behind would block the next run, and its result would be out of date."""
-        deadline = time.time() + self._params["patience"] + self._params["timeout"]
-        is_abandoned = self._params["begin"] and self._lock.holder().get("job") == "comparison"
-        while is_abandoned and not self._lock.is_free() and time.time() < deadline:
-            self._state.write("cancel", {"requested": True})
-            time.sleep(PAUSE)
+        if self._params["begin"] and self._lock.holder().get("job") == "comparison":
+            self._state.cancel(self._params["patience"] + self._params["timeout"])
 
     def _begin(self):
         # type: () -> None

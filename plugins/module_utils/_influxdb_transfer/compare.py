@@ -11,7 +11,6 @@ __metaclass__ = type
 import functools
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
@@ -68,8 +67,6 @@ class Comparison(job.Job):
 
     def process(self, span):
         # type: (Any) -> None
-        if self.state.is_cancelled():
-            raise FleetError("The comparison was superseded by a later run", reason="interrupted")
         times, version = self.times(span, EXPIRY_MARGIN), self.version(span)
         self._has_expired = self._has_expired or times[0] > max(span.first, self.source.first)
         if times[0] > times[1]:

@@ -121,6 +121,8 @@ class Job(object):
         self._pool = ThreadPool(len(self.readers))
         try:
             for span in self.due:
+                if self.state.is_cancelled():
+                    raise FleetError("The {0} was superseded by a later run".format(self.NAME), reason="interrupted")
                 self.record["shard"] = span.name
                 if time.time() - self._reported >= REPORT_INTERVAL:
                     self._reported = time.time()

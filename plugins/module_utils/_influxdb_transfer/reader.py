@@ -21,7 +21,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY, QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import digests, line_protocol, msgpack
@@ -41,6 +41,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MSGPACK = "application/x-msgpack"
 STATEMENTS_PER_REQUEST = 100
+TAG_VALUES_PER_QUERY = 200
+SERIES_LIMIT = "max-select-series"
 MAX_SPLITS = 12
 """How often a time range is halved to get within a server's query limits."""
 
@@ -71,8 +73,7 @@ class Reader(object):
     def measurements(self, database):
         # type: (str) -> Set[bytes]
         if database not in self._measurements:
-            found = self._retried(lambda: list(self._series(database, [u"SHOW MEASUREMENTS"])))
-            self._measurements[database] = {row[0] for _number, series in found for row in series.get(b"values") or ()}
+            self._measurements[database] = set(self._listed(database, u"SHOW MEASUREMENTS"))
         return self._measurements[database]
 
     def digests(self, place, selections):
@@ -88,23 +89,65 @@ class Reader(object):
         half = len(selections) // 2
         return {name: one for part in (selections[:half], selections[half:]) for name, one in self.digests(place, part).items()}
 
-    def read(self, place, selections, consume, splits=0):
-        # type: (Any, List[Any], Callable[[Iterable[Chunk]], None], int) -> None
+    def read(self, place, selections, consume):
+        # type: (Any, List[Any], Callable[[Iterable[Chunk]], None]) -> None
         """Pass every selected value to consume at least once, in smaller queries if the server rejects a large one."""
-        parts = [selections[: len(selections) // 2], selections[len(selections) // 2 :]]
-        if len(selections) <= STATEMENTS_PER_REQUEST:
+        if len(selections) == 1:
             try:
-                self._retried(lambda: consume(self._chunks(place, selections)))
-                return
+                self._read_part(place, selections[0], [], consume, 0)
             except QueryFailed as failure:
-                if len(selections) == 1:
-                    name, first, last = selections[0]
-                    if not failure.is_limit or first == last or splits == MAX_SPLITS:
-                        raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, keys.printable(name), failure.error))
-                    middle = (first + last) // 2
-                    parts, splits = [[(name, first, middle)], [(name, middle + 1, last)]], splits + 1
-        for part in parts:
-            self.read(place, part, consume, splits)
+                raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, keys.printable(selections[0][0]), failure.error))
+        elif len(selections) > STATEMENTS_PER_REQUEST or self._attempt(place, selections, [], consume):
+            for part in (selections[: len(selections) // 2], selections[len(selections) // 2 :]):
+                self.read(place, part, consume)
+
+    def _attempt(self, place, selections, tags, consume):
+        # type: (Any, List[Any], List[Any], Callable[[Iterable[Chunk]], None]) -> Any
+        """Return the server's rejection, or None."""
+        try:
+            self._retried(lambda: consume(self._chunks(place, selections, tags)))
+        except QueryFailed as failure:
+            return failure
+        return None
+
+    def _read_part(self, place, selection, tags, consume, splits):
+        # type: (Any, Any, List[Any], Callable[[Iterable[Chunk]], None], int) -> None
+        """Read the series that match tags, a list of (key, values). Split by tag for the series limit, by time for the others."""
+        failure, (name, first, last) = self._attempt(place, [selection], tags, consume), selection
+        if not failure:
+            return
+        parts = []  # type: List[Any]
+        if SERIES_LIMIT in failure.error:
+            parts = [(selection, narrower, splits) for narrower in self._split_tags(place.database, name, tags)]
+        elif failure.is_limit and first < last and splits < MAX_SPLITS:
+            middle = (first + last) // 2
+            parts = [((name,) + times, tags, splits + 1) for times in ((first, middle), (middle + 1, last))]
+        if not parts:
+            raise failure
+        for part, narrower, depth in parts:
+            self._read_part(place, part, narrower, consume, depth)
+
+    def _split_tags(self, database, name, tags):
+        # type: (str, bytes, List[Any]) -> List[List[Any]]
+        """Halve the values of the last tag key, or partition by the next key. SLIMIT would not do: the limit is checked before it."""
+        if tags and len(tags[-1][1]) > 1:
+            fixed, (key, values) = tags[:-1], tags[-1]
+        else:
+            source = u"FROM " + _measurement(name)
+            unused = [one for one in self._listed(database, u"SHOW TAG KEYS " + source) if one not in dict(tags) and _is_speakable(one)]
+            if not unused:
+                return []
+            fixed, key = tags, unused[0]
+            where = u" WHERE " + u" AND ".join(_conditions(tags)) if tags else u""
+            values = [b""] + self._listed(database, u"SHOW TAG VALUES {0} WITH KEY = {1}{2}".format(source, quote(to_text(key)), where))
+        size = min(TAG_VALUES_PER_QUERY, (len(values) + 1) // 2)
+        return [fixed + [(key, values[start : start + size])] for start in range(0, len(values), size)]
+
+    def _listed(self, database, statement):
+        # type: (str, str) -> List[bytes]
+        """Return the last column of a SHOW statement."""
+        found = self._retried(lambda: list(self._series(database, [statement])))
+        return sorted({row[-1] for _number, series in found for row in series.get(b"values") or ()})
 
     def _retried(self, action):
         # type: (Callable[[], Any]) -> Any
@@ -120,9 +163,9 @@ class Reader(object):
                     raise
             time.sleep(next(pauses, PAUSES[-1]))
 
-    def _chunks(self, place, selections):
-        # type: (Any, List[Any]) -> Iterator[Chunk]
-        statements = [_select(place, _measurement(name), first, last) for name, first, last in selections]
+    def _chunks(self, place, selections, tags=()):
+        # type: (Any, List[Any], Any) -> Iterator[Chunk]
+        statements = [_select(place, _measurement(name), first, last, tags) for name, first, last in selections]
         for number, found in self._series(place.database, statements) if statements else ():
             name = found[b"name"]
             if self.is_typed and name != selections[number][0]:  # a pattern for invalid UTF-8 matches similar names too
@@ -166,18 +209,37 @@ class Reader(object):
             raise QueryFailed("HTTP status {0}: {1}".format(response.status, error))
 
 
-def _select(place, measurement, first, last):
-    # type: (Any, str, int, int) -> str
+def _select(place, measurement, first, last, tags):
+    # type: (Any, str, int, int, Any) -> str
     source = u".".join([quote(to_text(name)) for name in place] + [measurement])
-    return u"SELECT *::field FROM {0} WHERE time >= {1} AND time <= {2} GROUP BY *".format(source, first, last)
+    conditions = [u"time >= {0}".format(first), u"time <= {0}".format(last)] + _conditions(tags)
+    return u"SELECT *::field FROM {0} WHERE {1} GROUP BY *".format(source, u" AND ".join(conditions))
+
+
+def _conditions(tags):
+    # type: (Any) -> List[str]
+    return [u"({0})".format(u" OR ".join(_has_tag(key, value) for value in values)) for key, values in tags]
+
+
+def _has_tag(key, value):
+    # type: (bytes, bytes) -> str
+    return quote(to_text(key)) + (u"::tag = " + literal(to_text(value)) if _is_speakable(value) else u"::tag =~ " + _pattern(value))
+
+
+def _is_speakable(name):
+    # type: (bytes) -> bool
+    return not UNSPEAKABLE.search(name.decode("utf-8", "replace"))
 
 
 def _measurement(name):
     # type: (bytes) -> str
     """Return an identifier, or a pattern for a name that no identifier can express."""
+    return quote(to_text(name)) if _is_speakable(name) else _pattern(name)
+
+
+def _pattern(name):
+    # type: (bytes) -> str
     text = name.decode("utf-8", "replace")
-    if not UNSPEAKABLE.search(text):
-        return quote(text)
     escaped = re.sub(u"[\0-\x7f]", lambda match: u"\\x{0:02x}".format(ord(match.group())), text)
     return u"/^{0}$/".format(escaped.replace(u"\ufffd", u".+"))
 

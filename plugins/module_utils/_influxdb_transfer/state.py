@@ -11,11 +11,17 @@ __metaclass__ = type
 import binascii
 import collections
 import os
+import time
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import (
+    Lock,
+    make_folder,
+    read_json,
+    write_json,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.digests import Digest
 
 try:
@@ -34,6 +40,7 @@ class State(object):
         # type: (Dict[str, Any], bool) -> None
         self.directory = os.path.join(local(params["state_dir"]), "transfer")
         self.unsent_dir = os.path.join(self.directory, "unsent")
+        self.lock = Lock(os.path.join(self.directory, "lock"))
         self._target = params["data_nodes"]
         self._check_mode = check_mode
 
@@ -47,6 +54,17 @@ class State(object):
             path = os.path.join(self.directory, name + ".json")
             make_folder(os.path.dirname(path))
             write_json(path, document, durable)
+
+    def cancel(self, seconds):
+        # type: (float) -> bool
+        """Stop the running job after its current shard. Return whether it has ended within that time."""
+        deadline = time.time() + seconds
+        while os.path.exists(self.lock.path) and not self.lock.is_free():
+            if time.time() >= deadline:
+                return False
+            self.write("cancel", {"requested": True})
+            time.sleep(0.1)
+        return True
 
     def is_cancelled(self):
         # type: () -> bool
@@ -68,7 +86,7 @@ class State(object):
         if not saved:
             return Baseline(None, None, 0, {}, {})
         digests = {binascii.unhexlify(name): Digest(*one) for name, one in saved["digests"].items()}
-        deleted = {binascii.unhexlify(name): time for name, time in saved["deleted"].items()}
+        deleted = {binascii.unhexlify(name): last for name, last in saved["deleted"].items()}
         return Baseline(saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted)
 
     def save_baseline(self, span, baseline):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A server of InfluxDB whose data moves into a cluster: where to, what speaks against it, and who has to write to both."""
+"""The facts and preflight findings of a migration from an InfluxDB server into a cluster."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA, host_of, member_in
@@ -22,8 +23,8 @@ Facts = Mapping[str, Any]
 Finding = dict[str, str]
 
 UNLISTED = "clients that only the server's point counters show"
-MOST_COPIES = 3
-"""More copies of each point than these make writes slower, and are seldom wanted."""
+MAX_DEFAULT_REPLICAS = 3
+"""The highest default replication factor. More replicas slow down writes."""
 
 
 def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster: str) -> list[str]:
@@ -43,7 +44,7 @@ def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster: str) 
 
 
 def addresses(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
-    """Return where each host can be asked."""
+    """Return the API address of each host."""
     return [{"host": _address(host, hostvars[host])} for host in hosts]
 
 
@@ -61,7 +62,7 @@ def members_of(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Fact
 
 
 def data_nodes(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
-    """Return where the data nodes answer over HTTP: at the address that the inventory has for a host, else at their own."""
+    """Return the HTTP endpoint of each data node: its inventory address, or else its cluster name."""
     known = members_of(cluster, hosts, hostvars)
     return [
         {
@@ -74,17 +75,17 @@ def data_nodes(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Fact
 
 
 def speaks_https(cluster: Facts) -> bool:
-    """Say whether the data nodes speak HTTPS. All of a cluster do, or none."""
+    """Return whether the data nodes use HTTPS."""
     return any(member["https"] for member in cluster.get("members") or () if member["kind"] == DATA)
 
 
 def release_of(cluster: Facts) -> str:
-    """Return the release of a cluster, empty where its members have several, or do not tell."""
+    """Return the cluster's version, or an empty string if it is mixed or unknown."""
     return str(next(iter(cluster["versions"]))) if len(cluster.get("versions") or ()) == 1 else ""
 
 
-def chosen(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
-    """Return what of a server's metadata moves: all, or the databases that fit a pattern, and the users with rights on one of them."""
+def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
+    """Return the databases that match a pattern (all if there is none), and the users with privileges on them."""
     databases = [
         database
         for database in metadata["databases"]
@@ -103,12 +104,12 @@ def moving(
     hosts: Sequence[str],
     hostvars: Mapping[str, Facts],
     note: Facts,
-    wishes: Facts,
+    options: Facts,
 ) -> dict[str, Any]:
-    """Return what the role has to know of a move.
+    """Return the facts of a migration.
 
-    node is what the role influxdb knows of the server, api where that answers. cluster is the result of influxdb_cluster_info, failed or
-    not, note that of slurp for what an earlier run noted. wishes are databases (patterns) and replication.
+    node is the fact influxdb_node, api its endpoint. cluster is the result of influxdb_cluster_info, failed or
+    not, note that of slurp for the state file. options are databases (patterns) and replication.
     """
     members = cluster.get("members") or ()
     data = [member for member in members if member["kind"] == DATA]
@@ -118,17 +119,22 @@ def moving(
         "error": None if node["server"] else node["config_error"] or node["api"]["message"],
         "note": read_note(note),
         "stopped": bool(read_note(note).get("stopping")) and not node["server"] and not node["config_error"],
-        "metadata": chosen(server["metadata"], wishes["databases"]),
+        "metadata": _selected(server["metadata"], options["databases"]),
         "release": release_of(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
         "ssl": speaks_https(cluster),
-        "copies": int(wishes["replication"]) or min(MOST_COPIES, len(data)),
+        "copies": replication_factor(options["replication"], len(data)),
     }
+
+
+def replication_factor(requested: int, data_nodes_count: int) -> int:
+    """Return the requested factor, or one replica per data node up to a limit."""
+    return int(requested) or min(MAX_DEFAULT_REPLICAS, data_nodes_count)
 
 
 def with_metadata(move: Facts, metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
     """Return the move of a stopped server, with the metadata from its files."""
-    return {**move, "error": None, "metadata": chosen(metadata, patterns)}
+    return {**move, "error": None, "metadata": _selected(metadata, patterns)}
 
 
 def added(move: Facts, metadata: Facts, patterns: Sequence[str]) -> list[str]:
@@ -141,7 +147,7 @@ def added(move: Facts, metadata: Facts, patterns: Sequence[str]) -> list[str]:
             *(f"continuous query {query['name']}" for one in found["databases"] for query in one["continuous_queries"]),
         }
 
-    return sorted(names(chosen(metadata, patterns)) - names(move["metadata"]))
+    return sorted(names(_selected(metadata, patterns)) - names(move["metadata"]))
 
 
 def databases(move: Facts) -> list[str]:
@@ -150,7 +156,7 @@ def databases(move: Facts) -> list[str]:
 
 
 def to_note(move: Facts, trial: Facts) -> dict[str, Any]:
-    """Return what is noted before anything is made in the cluster: which databases there are this move's own.
+    """Return the state file's content, with the databases that this migration creates.
 
     trial is the result of influxdb_metadata in check mode.
     """
@@ -158,39 +164,43 @@ def to_note(move: Facts, trial: Facts) -> dict[str, Any]:
     return {**move["note"], "made": sorted({*move["note"].get("made", ()), *new})}
 
 
-def against_the_move(move: Facts, cluster: Facts, trial: Facts, users: Facts | None = None) -> list[Finding]:
-    """Return every finding about a server whose data is to move.
+def against_the_move(
+    move: Facts, cluster: Facts, trial: Facts, users: Facts | None = None, down: Sequence[str] = ()
+) -> list[Finding]:
+    """Return the preflight findings that both methods share.
 
     cluster is the result of influxdb_cluster_info, trial that of influxdb_metadata and users that of influxdb_cluster_users in
-    check mode, each failed or not.
+    check mode, each failed or not. down lists the members that may be down.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
     if "problems" not in cluster:
         return [refused("cluster-unchecked", cluster)]
-    found = of_cluster(cluster, _asked_in_vain(cluster))
+    found = of_cluster(cluster, _not_meta_nodes(cluster).union(down))
+    if not move["data_nodes"]:
+        return [finding("cluster-empty", "error", "The cluster has no data node", "add one first")]
     if not move["release"]:
-        told = some(sorted(cluster["versions"])) or "none"
-        message = f"The members of the cluster do not have one release, but {told}"
-        found.append(finding("cluster-mixed", "error", message, "bring all of them to one release first"))
+        versions = some(sorted(cluster["versions"])) or "none"
+        message = f"The cluster members do not run one version: {versions}"
+        found.append(finding("cluster-mixed", "error", message, "finish the cluster's upgrade first"))
     if "made" not in trial:
         return [*found, refused("cluster-unchecked", trial)]
-    return [*found, *_of_databases(move, trial), *_of_users(trial, users or {}), *_of_rest(move, trial)]
+    return [*found, *_database_findings(move, trial), *_user_findings(trial, users or {}), *_warnings(move, trial)]
 
 
-def _of_databases(move: Facts, trial: Facts) -> list[Finding]:
+def _database_findings(move: Facts, trial: Facts) -> list[Finding]:
     names = databases(move)
     if not names:
-        return [finding("databases-none", "error", "No database is to move", "see influxdb_to_enterprise_databases")]
+        return [finding("databases-none", "error", "No database is selected", "see influxdb_to_enterprise_databases")]
     others = [name for name in names if name in trial["databases"] and name not in move["note"].get("made", ())]
     if not others:
         return []
-    message = f"The cluster has databases of the same names already: {some(others)}"
-    remedy = "drop them there, or accept that their points and those of the server become one"
+    message = f"These databases already exist in the cluster: {some(others)}"
+    remedy = "drop them there, or accept that the data is merged"
     return [finding("database-exists", "blocker", message, remedy)]
 
 
-def _of_users(trial: Facts, users: Facts) -> list[Finding]:
+def _user_findings(trial: Facts, users: Facts) -> list[Finding]:
     missing = [name for name in trial["without_password"] if name not in users.get("created", ())]
     if not missing:
         return []
@@ -200,8 +210,8 @@ def _of_users(trial: Facts, users: Facts) -> list[Finding]:
     return [finding("password-missing", "blocker", message, remedy)]
 
 
-def _of_rest(move: Facts, trial: Facts) -> list[Finding]:
-    """Return the findings about dropped databases and subscriptions, and what is there already and differs."""
+def _warnings(move: Facts, trial: Facts) -> list[Finding]:
+    """Return the findings about dropped databases and subscriptions, and differing metadata."""
     found = []
     dropped = sorted(set(move["note"].get("made", ())).intersection(trial["databases"]) - set(databases(move)))
     if dropped:
@@ -209,17 +219,17 @@ def _of_rest(move: Facts, trial: Facts) -> list[Finding]:
         found.append(finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted"))
     subscriptions = [one["name"] for database in move["metadata"]["databases"] for one in database["subscriptions"]]
     if subscriptions:
-        message = f"Subscriptions are not made in the cluster: {some(subscriptions)}"
-        remedy = "make those there that are still wanted, once the server is out of use"
+        message = f"Subscriptions are not copied: {some(subscriptions)}"
+        remedy = "create them in the cluster after the migration"
         found.append(finding("subscriptions", "warning", message, remedy))
     if trial["different"]:
-        message = f"Some things are in the cluster already, and stay different: {some(trial['different'])}"
-        found.append(finding("metadata-differs", "warning", message, "change them by hand, if that matters"))
+        message = f"The cluster's metadata will differ: {some(trial['different'])}"
+        found.append(finding("metadata-differs", "warning", message, "change it manually if needed"))
     return found
 
 
-def _asked_in_vain(cluster: Facts) -> set[str]:
-    """Return the addresses at which a data node was taken for a meta node, as the inventory does not tell them apart."""
+def _not_meta_nodes(cluster: Facts) -> set[str]:
+    """Return the data nodes that were queried as meta nodes: the inventory does not distinguish them."""
     meta = {member["address"] for member in cluster["members"] if member["kind"] != DATA}
     reached = sum(node["reached"] for node in cluster["meta_nodes"])
     unreached = {f"{node['host']}:{node['port']}" for node in cluster["meta_nodes"] if not node["reached"]}
@@ -250,7 +260,7 @@ def writers(found: Facts, earlier: Facts | None = None) -> list[str]:
 
 def sent(transfer: Facts) -> str:
     """Summarize the result of influxdb_transfer."""
-    copied = f"{transfer['stored_values']:,} values of {transfer['progress']['shards_total']} shards copied"
+    copied = f"{plural(transfer['stored_values'], 'value')} of {plural(transfer['progress']['shards_total'], 'shard')} copied"
     others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
     counts = [f"{transfer[key]:,} {label}" for key, label in others.items() if transfer[key]]
     return ", ".join([copied if transfer["changed"] else "nothing new to copy", *counts])

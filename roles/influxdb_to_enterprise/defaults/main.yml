@@ -11,3 +11,8 @@ influxdb_to_enterprise_patience: 600
 influxdb_to_enterprise_watch: 10
 influxdb_to_enterprise_wait: 0
 influxdb_to_enterprise_finish: false
+influxdb_to_enterprise_method: copy
+influxdb_to_enterprise_hostname: ""
+influxdb_to_enterprise_license_key: ""
+influxdb_to_enterprise_license_path: ""
+influxdb_to_enterprise_config: {}

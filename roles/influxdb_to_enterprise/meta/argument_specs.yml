@@ -1,24 +1,47 @@
 ---
 argument_specs:
   detect:
-    short_description: Look at a server and at the cluster that is to take its data
+    short_description: Inspect a server and its target cluster
     description:
       - Changes nothing. Sets C(fleet_node), C(fleet_kept), C(fleet_phases) and C(influxdb_to_enterprise_move).
-      - The server is asked with the variables of P(dbfleet.upgrade.influxdb#role), the cluster with those that its nodes have for
+      - The server is queried with the variables of P(dbfleet.upgrade.influxdb#role), the cluster with those that its nodes have for
         P(dbfleet.upgrade.influxdb_enterprise#role).
     author: dbfleet contributors
     options: &options
+      influxdb_to_enterprise_method:
+        description: V(copy) migrates while the server runs, and then retires it. V(join) makes the server a data node, with downtime.
+        type: str
+        choices: [copy, join]
+        default: copy
+      influxdb_to_enterprise_hostname:
+        description: For V(join), the name by which the cluster reaches the new data node. Empty means the inventory name.
+        type: str
+        default: ""
+      influxdb_to_enterprise_license_key:
+        description: For V(join), the InfluxDB Enterprise license key. Never logged.
+        type: str
+        default: ""
+        no_log: true
+      influxdb_to_enterprise_license_path:
+        description: For V(join), the path of the license file on the server, instead of a key.
+        type: str
+        default: ""
+      influxdb_to_enterprise_config:
+        description: For V(join), further settings of the data node, as a dictionary of sections and top-level keys.
+        type: dict
+        default: {}
+        no_log: true
       influxdb_to_enterprise_cluster:
-        description: The C(fleet_cluster) of the nodes that take the data, where the group C(influxdb_enterprise) has several clusters.
+        description: The C(fleet_cluster) of the target, if the group C(influxdb_enterprise) has several clusters.
         type: str
         default: ""
       influxdb_to_enterprise_databases:
-        description: Names or patterns of the databases that move. None are all.
+        description: Names or patterns of the databases to migrate. Empty selects all.
         type: list
         elements: str
         default: []
       influxdb_to_enterprise_replication:
-        description: How many copies the cluster keeps of each point. V(0) is one on each data node, and three at most.
+        description: The replication factor. V(0) means the number of data nodes, at most three.
         type: int
         default: 0
       influxdb_to_enterprise_passwords:
@@ -32,15 +55,15 @@ argument_specs:
         choices: [keep, overwrite]
         default: keep
       influxdb_to_enterprise_ssl:
-        description: Whether the meta nodes speak HTTPS. What data nodes speak, they tell.
+        description: Whether the meta nodes use HTTPS. For data nodes this is detected.
         type: bool
         default: false
       influxdb_to_enterprise_ca_path:
-        description: PEM file on the server's host with the authorities to trust where it sends the data over HTTPS.
+        description: PEM file on the server's host with the certificate authorities (CAs) to trust for HTTPS.
         type: str
         default: Those that the host trusts
       influxdb_to_enterprise_patience:
-        description: Seconds for which data is sent again while no data node takes it, as they are down or overloaded. After that the run fails.
+        description: Seconds to retry a write while the data nodes are down or overloaded.
         type: int
         default: 600
       influxdb_to_enterprise_watch:
@@ -48,29 +71,35 @@ argument_specs:
         type: int
         default: 10
       influxdb_to_enterprise_wait:
-        description: Seconds to wait for clients that do not write to both sides yet. After that the run ends well, and the next one goes on.
+        description: Seconds to wait for clients that do not write to both sides yet. After that the run ends with the status C(waiting).
         type: int
         default: 0
       influxdb_to_enterprise_finish:
-        description: Stop and disable the server, once nobody writes to it and the cluster has everything.
+        description: For V(copy), stop and disable the server once no client writes to it and the cluster has every value.
         type: bool
         default: false
   preflight:
-    short_description: Say what speaks against the move
+    short_description: Check the migration or its rollback
     description:
       - Changes nothing. Sets C(fleet_findings).
     author: dbfleet contributors
     options: *options
   stage:
-    short_description: Make databases, retention policies and users in the cluster, and see whether the data can be copied
+    short_description: Prepare the migration
     description:
-      - Notes on the server which of these databases are its own. Sets C(fleet_staged_detail).
+      - V(copy) creates the metadata in the cluster. V(join) stages the packages and the configuration. Sets C(fleet_staged_detail).
+    author: dbfleet contributors
+    options: *options
+  upgrade:
+    short_description: Replace the server with an empty data node and add it to the cluster
+    description:
+      - For V(join) only. Sets C(fleet_swap).
     author: dbfleet contributors
     options: *options
   copy:
-    short_description: Copy the data, and see whether all clients write to both sides
+    short_description: Copy the data into the cluster
     description:
-      - Where one does not, it is named in C(fleet_waiting). Otherwise copies what was written until they did, and makes the continuous queries.
+      - V(copy) sets C(fleet_waiting) until all clients write to both sides. V(join) also creates the metadata and rebalances.
     author: dbfleet contributors
     options: *options
   compare:
@@ -80,14 +109,20 @@ argument_specs:
     author: dbfleet contributors
     options: *options
   finish:
-    short_description: Stop and disable the server, if that is asked for and nobody writes to it
+    short_description: Complete the migration
     description:
-      - Sets C(fleet_waiting) where it is not asked for. The data of the server stays where it is.
-      - After the stop it copies and compares once more, and starts the server again if that fails.
+      - V(copy) sets C(fleet_waiting), or stops the server on request, copies and compares once more, and restarts it if that fails.
+      - V(join) creates the continuous queries and records the result.
+    author: dbfleet contributors
+    options: *options
+  rollback:
+    short_description: Remove the data node from the cluster and restore the OSS server
+    description:
+      - For V(join) only. Sets C(fleet_swap) and C(fleet_fingerprint).
     author: dbfleet contributors
     options: *options
   verify:
-    short_description: See whether the cluster answers, for a server whose data has moved
+    short_description: Check that the cluster of a migrated server responds
     description:
       - Changes nothing.
     author: dbfleet contributors

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of InfluxDB servers whose data moves into a cluster, while clients write
+  description: Migrate InfluxDB OSS servers into a cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -1,6 +1,6 @@
 ---
-# The inventory does not tell meta nodes from data nodes, so all are asked. The answer is in __influxdb_to_enterprise_cluster, a refusal too.
-- name: Ask the meta nodes for members and shards
+# The inventory does not distinguish meta nodes from data nodes, so all are queried. Callers handle a failure.
+- name: Query the meta nodes for members and shards
   dbfleet.upgrade.influxdb_cluster_info:
     meta_nodes: "{{ influxdb_to_enterprise_hosts | dbfleet.upgrade.influxdb_to_enterprise('addresses', hostvars) }}"
     ssl: "{{ influxdb_to_enterprise_ssl }}"

@@ -13,7 +13,7 @@
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ __influxdb_to_enterprise_compared.comparison }}"
     fleet_phase_detail: >-
-      {{ __influxdb_to_enterprise_compared.comparison.sentence }} on each of {{ influxdb_to_enterprise_move.data_nodes | length }} data nodes
+      {{ __influxdb_to_enterprise_compared.comparison.sentence }} on every data node ({{ influxdb_to_enterprise_move.data_nodes | length }})
 
 - name: Require a complete comparison without differences
   ansible.builtin.fail:

@@ -1,13 +1,14 @@
 ---
-# With influxdb_to_enterprise_is_trial, nothing is made; the answer is in __influxdb_to_enterprise_made.
-- name: Make in the cluster what the server has
+# With influxdb_to_enterprise_is_trial, nothing is created. Registers __influxdb_to_enterprise_made.
+- name: Create the server's metadata in the cluster
   dbfleet.upgrade.influxdb_metadata:
     host: "{{ influxdb_to_enterprise_move.data_nodes[0].host }}"
     port: "{{ influxdb_to_enterprise_move.data_nodes[0].port }}"
     metadata: "{{ influxdb_to_enterprise_move.metadata }}"
     replication: "{{ influxdb_to_enterprise_move.copies }}"
-    passwords: "{{ influxdb_to_enterprise_passwords }}"
+    passwords: "{{ influxdb_to_enterprise_passwords | dbfleet.upgrade.fleet('as_dict') }}"
     continuous_queries: "{{ influxdb_to_enterprise_with_queries }}"
+    write_limits: "{{ influxdb_to_enterprise_with_limits }}"
   module_defaults:
     group/dbfleet.upgrade.influxdb: "{{ influxdb_to_enterprise_connection }}"
   check_mode: "{{ influxdb_to_enterprise_is_trial or ansible_check_mode }}"

@@ -1,11 +1,10 @@
 ---
-# Nothing is asked of a server whose data has moved, nor of one that a dead run has locked and that is to be freed.
-- name: Check whether the data can move
+- name: Check whether the server can be migrated
   when:
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
     - not fleet_node.moved
   block:
-    - name: See what would have to be made in the cluster
+    - name: List the metadata that the cluster lacks
       ansible.builtin.include_tasks: metadata.yml
       vars:
         influxdb_to_enterprise_is_trial: true
@@ -17,7 +16,27 @@
         influxdb_to_enterprise_is_trial: true
       when: __influxdb_to_enterprise_made.without_password | default([]) | length > 0
 
-    - name: Note the findings
+    - name: Record the findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('against_the_move', __influxdb_to_enterprise_cluster,
-          __influxdb_to_enterprise_made | default({}), __influxdb_to_enterprise_users | default({})) }}"
+          __influxdb_to_enterprise_made | default({}), __influxdb_to_enterprise_users | default({}),
+          [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else []) }}"
+
+    - name: Check whether the server can become a data node
+      ansible.builtin.include_tasks: join_preflight.yml
+      when:
+        - influxdb_to_enterprise_joins and not influxdb_to_enterprise_join
+        - "'error' not in fleet_findings | map(attribute='severity')"
+
+    - name: Check whether the join can resume
+      ansible.builtin.set_fact:
+        fleet_findings: "{{ fleet_findings | dbfleet.upgrade.influxdb_to_enterprise('resume_findings', influxdb_to_enterprise_join,
+          influxdb_to_enterprise_move, influxdb_to_enterprise_replication) }}"
+      when: influxdb_to_enterprise_join | length > 0
+
+- name: Check whether the join can be rolled back
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ influxdb_to_enterprise_join | dbfleet.upgrade.influxdb_to_enterprise('rollback_findings', __influxdb_to_enterprise_cluster) }}"
+  when:
+    - influxdb_to_enterprise_join | length > 0
+    - hostvars['localhost'].fleet_run.direction in (['rollback'] if fleet_node.moved else ['rollback', 'recover'])

@@ -4,24 +4,15 @@
     influxdb_to_enterprise_move: "{{ influxdb_to_enterprise_move
       | combine({'note': influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('to_note', __influxdb_to_enterprise_made)}) }}"
 
-- name: Write down on the server which databases of the cluster are its own
+- name: Save the migration state
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_to_enterprise_note }}"
     content: "{{ influxdb_to_enterprise_move.note | to_json }}"
 
-- name: Create the users whose passwords were not given
-  ansible.builtin.include_tasks: users.yml
-  when: __influxdb_to_enterprise_users.created | default([]) | length > 0
+- name: Prepare the cluster
+  ansible.builtin.include_tasks: copy_stage.yml
+  when: not influxdb_to_enterprise_joins
 
-- name: Make the databases and users
-  ansible.builtin.import_tasks: metadata.yml
-
-- name: See whether their data can be copied
-  ansible.builtin.import_tasks: transfer.yml
-  vars:
-    influxdb_to_enterprise_is_trial: true
-
-- name: Note what is ready
-  ansible.builtin.set_fact:
-    fleet_staged_detail: >-
-      {{ influxdb_to_enterprise_move.metadata.databases | length }} databases, {{ __influxdb_to_enterprise_sent.progress.shards_total }} shards
+- name: Stage the packages and the configuration
+  ansible.builtin.include_tasks: join_stage.yml
+  when: influxdb_to_enterprise_joins and not influxdb_to_enterprise_join

@@ -3,7 +3,7 @@
   when: not influxdb_to_enterprise_move.stopped
   block:
     - name: Watch for clients that still write
-      ansible.builtin.import_tasks: writers.yml
+      ansible.builtin.import_tasks: server_writers.yml
 
     - name: Require that no client writes to the server
       ansible.builtin.fail:
@@ -43,13 +43,18 @@
       when: __influxdb_to_enterprise_added | length > 0
       vars:
         __influxdb_to_enterprise_added: "{{ influxdb_to_enterprise_move
-          | dbfleet.upgrade.influxdb_to_enterprise('added', __influxdb_to_enterprise_stored.metadata, influxdb_to_enterprise_databases) }}"
+          | dbfleet.upgrade.influxdb_to_enterprise('added', __influxdb_to_enterprise_stored.metadata, influxdb_to_enterprise_patterns) }}"
 
     - name: Copy the last writes from the server's files
       ansible.builtin.import_tasks: transfer.yml
 
     - name: Compare the final content
       ansible.builtin.import_tasks: compare.yml
+
+    - name: Apply the write limits of the retention policies
+      ansible.builtin.import_tasks: metadata.yml
+      vars:
+        influxdb_to_enterprise_with_limits: true
   rescue:
     - name: Start the server again
       ansible.builtin.service:

@@ -1,5 +1,5 @@
 ---
-# Sends what was written since the last time; the answer is in __influxdb_to_enterprise_sent.
+# Sends what was written since the last transfer. Registers __influxdb_to_enterprise_sent.
 - name: Copy the data into the cluster
   dbfleet.upgrade.influxdb_transfer:
     data_nodes: "{{ influxdb_to_enterprise_move.data_nodes }}"

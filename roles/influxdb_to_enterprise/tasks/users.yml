@@ -11,7 +11,8 @@
     shared_secret: "{{ influxdb_to_enterprise_secret or omit }}"
     timeout: "{{ influxdb_to_enterprise_connection.timeout }}"
     meta_dir: "{{ influxdb_to_enterprise_source.meta_dir }}"
-    users: "{{ influxdb_to_enterprise_move.metadata.users | map(attribute='name') | reject('in', influxdb_to_enterprise_passwords) | list }}"
+    users: "{{ influxdb_to_enterprise_move.metadata.users | map(attribute='name')
+      | reject('in', influxdb_to_enterprise_passwords | dbfleet.upgrade.fleet('as_dict')) | list }}"
   check_mode: "{{ influxdb_to_enterprise_is_trial or ansible_check_mode }}"
   register: __influxdb_to_enterprise_users
   failed_when: __influxdb_to_enterprise_users.msg is defined and not influxdb_to_enterprise_is_trial

@@ -1,18 +1,8 @@
 ---
-# Who writes to the server is in __influxdb_to_enterprise_old, and who to the cluster in __influxdb_to_enterprise_new.
-- name: See who writes to the server
-  dbfleet.upgrade.influxdb_writers_info:
-    data_nodes: ["{{ influxdb_to_enterprise_server }}"]
-    seconds: "{{ influxdb_to_enterprise_watch }}"
-  module_defaults:
-    group/dbfleet.upgrade.influxdb: "{{ influxdb_to_enterprise_server_connection }}"
-  register: __influxdb_to_enterprise_old
-  delegate_to: "{{ influxdb_api_delegate | default('localhost') }}"
-  become: false
-  vars:
-    ansible_become: false
+- name: Watch the server
+  ansible.builtin.import_tasks: server_writers.yml
 
-- name: See who writes to the cluster, and wait for those who do not yet
+- name: Wait until the same clients write to the cluster
   dbfleet.upgrade.influxdb_writers_info:
     data_nodes: "{{ influxdb_to_enterprise_move.data_nodes }}"
     seconds: "{{ influxdb_to_enterprise_watch }}"

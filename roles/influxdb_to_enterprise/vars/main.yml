@@ -1,13 +1,18 @@
 ---
-# Which databases of the cluster this move has made, and whether it is over.
+# Records the databases that the migration created, and whether it is complete.
 influxdb_to_enterprise_note: "{{ fleet_state_dir }}/influxdb_to_enterprise.json"
 
-# What metadata.yml and transfer.yml do, unless they are told otherwise.
+# Default parameters of the private task files.
 influxdb_to_enterprise_is_trial: false
 influxdb_to_enterprise_with_queries: false
+influxdb_to_enterprise_with_limits: false
+influxdb_to_enterprise_watch_seconds: "{{ influxdb_to_enterprise_watch }}"
+
+influxdb_to_enterprise_patterns: "{{ influxdb_to_enterprise_databases | dbfleet.upgrade.fleet('as_list') }}"
+influxdb_to_enterprise_accepted: "{{ fleet_accept | dbfleet.upgrade.fleet('as_list') }}"
 
 # The directories that the transfer and the comparison read.
-influxdb_to_enterprise_source: "{{ influxdb_node.settings }}"
+influxdb_to_enterprise_source: "{{ influxdb_to_enterprise_join.source if influxdb_to_enterprise_join else influxdb_node.settings }}"
 
 influxdb_to_enterprise_server:
   host: "{{ influxdb_to_enterprise_move.api.host }}"
@@ -20,16 +25,38 @@ influxdb_to_enterprise_server_connection:
   password: "{{ influxdb_admin_password | default('') }}"
   timeout: "{{ influxdb_timeout | default(30) }}"
 
-# The nodes of the cluster. They are asked as the variables of the first of them say.
+# The cluster's hosts. The connection settings are those of the first.
 influxdb_to_enterprise_hosts: "{{ groups['influxdb_enterprise'] | default([])
   | dbfleet.upgrade.influxdb_to_enterprise('hosts_of', hostvars, influxdb_to_enterprise_cluster) }}"
-influxdb_to_enterprise_speaker: "{{ hostvars[influxdb_to_enterprise_hosts[0]] }}"
-influxdb_to_enterprise_delegate: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_delegate | default('localhost') }}"
+influxdb_to_enterprise_first_host: "{{ hostvars[influxdb_to_enterprise_hosts[0]] }}"
+influxdb_to_enterprise_delegate: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_delegate | default('localhost') }}"
 influxdb_to_enterprise_connection:
   ssl: "{{ influxdb_to_enterprise_move.ssl | default(false) }}"
-  validate_certs: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_validate_certs | default(true) }}"
-  ca_path: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_ca_path | default('') or none }}"
-  username: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_admin_user | default('') }}"
-  password: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_admin_password | default('') }}"
-  timeout: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_timeout | default(30) }}"
-influxdb_to_enterprise_secret: "{{ influxdb_to_enterprise_speaker.influxdb_enterprise_shared_secret | default('') }}"
+  validate_certs: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_validate_certs | default(true) }}"
+  ca_path: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_ca_path | default('') or none }}"
+  username: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_admin_user | default('') }}"
+  password: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_admin_password | default('') }}"
+  timeout: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_timeout | default(30) }}"
+influxdb_to_enterprise_secret: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_shared_secret | default('') }}"
+
+# The method join. Once a join has begun, its record on the host outranks the variables.
+influxdb_to_enterprise_join: "{{ __influxdb_to_enterprise_progress.join | default({}) }}"
+influxdb_to_enterprise_joins: "{{ influxdb_to_enterprise_method == 'join' or influxdb_to_enterprise_join | length > 0 }}"
+influxdb_to_enterprise_node: "{{ influxdb_to_enterprise_join.context if influxdb_to_enterprise_join else influxdb_to_enterprise_derived }}"
+influxdb_to_enterprise_others: "{{ influxdb_to_enterprise_hosts | reject('eq', inventory_hostname) | list }}"
+influxdb_to_enterprise_peers: "{{ __influxdb_to_enterprise_peers.results | dbfleet.upgrade.influxdb_to_enterprise('peers') }}"
+influxdb_to_enterprise_is_member: "{{ __influxdb_to_enterprise_cluster
+  | dbfleet.upgrade.influxdb_to_enterprise('is_member', influxdb_to_enterprise_node.address) }}"
+influxdb_to_enterprise_endpoints: "{{ __influxdb_to_enterprise_cluster | dbfleet.upgrade.influxdb_to_enterprise('join_endpoints',
+  influxdb_to_enterprise_hosts, hostvars, inventory_hostname, influxdb_to_enterprise_node) }}"
+influxdb_to_enterprise_saved_move: "{{ influxdb_to_enterprise_move
+  | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', influxdb_to_enterprise_join.metadata, influxdb_to_enterprise_patterns) }}"
+influxdb_to_enterprise_staged_config: "{{ fleet_state_dir }}/stage/influxdb-data.conf"
+influxdb_to_enterprise_config_options:
+  version: "{{ influxdb_to_enterprise_move.release }}"
+  hostname: "{{ influxdb_to_enterprise_hostname or inventory_hostname }}"
+  license_key: "{{ influxdb_to_enterprise_license_key }}"
+  license_path: "{{ influxdb_to_enterprise_license_path }}"
+  meta_ssl: "{{ influxdb_to_enterprise_ssl | bool }}"
+  shared_secret: "{{ influxdb_to_enterprise_secret }}"
+  config: "{{ influxdb_to_enterprise_config | dbfleet.upgrade.fleet('as_dict') }}"

@@ -103,6 +103,7 @@ class Meta:
             "/show-shards": lambda: Answer.of(self.shards()),
             "/join": lambda: self.decide(request, self.join),
             "/add-data": lambda: self.decide(request, self.add_data),
+            "/remove-data": lambda: self.decide(request, self.remove_data),
             "/copy-shard": lambda: self.decide(request, self.copy_shard),
             "/remove-shard": lambda: self.decide(request, self.remove_shard),
         }
@@ -222,6 +223,13 @@ class Meta:
         """Add a data node, and tell it of the meta nodes."""
         found = told(addr, "/join", [member["addr"] for member in self.state["meta"]])
         return self.add("data", {"tcpAddr": found["tcpAddr"], "httpAddr": found["httpAddr"], "status": "joined"})
+
+    def remove_data(self, addr: str, force: str) -> None:
+        """Remove a data node that is down."""
+        if force != "true":
+            raise OSError("the simulator only removes a data node by force")
+        members = [member for member in self.state["data"] if member["tcpAddr"] != addr]
+        self.keep({**self.state, "index": self.state["index"] + 1, "data": members})
 
     def add(self, kind: str, member: Found) -> Found:
         """Add a member, once; all of them are numbered together."""

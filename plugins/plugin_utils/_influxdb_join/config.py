@@ -1,0 +1,113 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Derives a data node's configuration from that of the OSS server. Only node_config() returns secrets."""
+
+from __future__ import annotations
+
+import difflib
+import posixpath
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, Sheet, mask, parse, slurped, written
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
+
+Facts = Mapping[str, Any]
+
+DIRECTORIES = ("meta_dir", "data_dir", "wal_dir")
+_HOSTNAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
+_KEY = re.compile(r"[\w-]*")
+
+
+def node_config(file: Facts, node: Facts, options: Facts) -> str:
+    """Return the server's configuration (the result of slurp) with the settings that a data node needs."""
+    text = slurped(file, node["config_path"]).removeprefix(MARK)
+    sheet = Sheet(text)
+    for (section, key), value in _changes(text, node, options).items():
+        if value is None or isinstance(value, Mapping) or not _KEY.fullmatch(section + key):
+            raise FleetError(f"influxdb_to_enterprise_config has no usable value for {section}.{key}")
+        sheet.put(section, key, written(value))
+    return str(sheet)
+
+
+def _changes(text: str, node: Facts, options: Facts) -> dict[tuple[str, str], Any]:
+    look = _lookup(text, node)
+    bind = Address.of(look.text(("", "bind-address"), ":8088"), "bind-address")
+    handoff = posixpath.join(posixpath.dirname(node["settings"]["data_dir"].rstrip("/")), "hh")
+    changes: dict[tuple[str, str], Any] = {
+        ("", "hostname"): options["hostname"],
+        ("", "bind-address"): f":{bind.port}" if _is_loopback(bind) else str(bind),
+        ("hinted-handoff", "dir"): look.text(("hinted-handoff", "dir"), handoff),
+    }
+    if not is_open_cluster(options["version"]):  # InfluxDB Enterprise has another name for this section
+        changes |= {("cluster", key): value for key, value in parse(text, "").get("coordinator", {}).items()}
+    if options["license_key"] or options["license_path"]:
+        changes |= {("enterprise", f"license-{kind}"): str(options[f"license_{kind}"]) for kind in ("key", "path")}
+    if options["meta_ssl"]:
+        changes["meta", "meta-tls-enabled"] = True
+    if options["shared_secret"]:
+        changes["meta", "meta-auth-enabled"] = True
+        changes["meta", "meta-internal-shared-secret"] = options["shared_secret"]
+    for name, entry in options["config"].items():
+        section, values = (name, entry) if isinstance(entry, Mapping) else ("", {name: entry})
+        changes |= {(section, key): value for key, value in values.items()}
+    return changes
+
+
+def config_facts(file: Facts, node: Facts, options: Facts) -> dict[str, Any]:
+    """Return the data node's effective settings and a masked diff, or {"error": message}."""
+    try:
+        old, new = slurped(file, node["config_path"]), node_config(file, node, options)
+        look, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
+        _validate(look, options["version"])
+        if any(effective[part] != node["settings"][part] for part in DIRECTORIES):
+            raise FleetError("influxdb_to_enterprise_config must not change the meta, data or WAL directory")
+        hostname = look.text(("", "hostname"), "")
+        diff = difflib.unified_diff(mask(old).splitlines(), mask(new).splitlines(), "OSS", "data node", lineterm="")
+        return {
+            "hostname": hostname,
+            "address": f"{hostname}:{effective['rpc']['port']}",
+            "http": effective["http"],
+            "auth": look.flag(("http", "auth-enabled"), False),
+            "directories": {part: effective[part] for part in DIRECTORIES}
+            | {"handoff_dir": look.text(("hinted-handoff", "dir"), "")},
+            "files": list(filter(None, [node["config_path"], look.text(("enterprise", "license-path"), "")])),
+            "diff": "\n".join(diff),
+        }
+    except FleetError as error:
+        return {"error": str(error)}
+
+
+def _validate(look: Lookup, version: str) -> None:
+    licenses = sum(bool(look.text(("enterprise", key), "")) for key in ("license-key", "license-path"))
+    if licenses > 1 or not (licenses or is_open_cluster(version)):
+        raise FleetError(
+            "A license key and a license path are both set" if licenses else "InfluxDB Enterprise needs a license",
+            remedy="set either influxdb_to_enterprise_license_key or influxdb_to_enterprise_license_path",
+        )
+    hostname = look.text(("", "hostname"), "")
+    if not _HOSTNAME.fullmatch(hostname) or _is_loopback(Address(hostname, 1)):
+        raise FleetError(
+            f"Other nodes cannot reach the host name {hostname!r}", remedy="set influxdb_to_enterprise_hostname"
+        )
+    for section in ("", "http"):
+        bind = Address.of(look.text((section, "bind-address"), ":8086"), "bind-address")
+        if _is_loopback(bind):
+            raise FleetError(
+                f"The data node would listen on {bind}, which other hosts cannot reach",
+                remedy="change that bind-address in influxdb_to_enterprise_config, or in the service's environment if it is set there",
+            )
+
+
+def _lookup(text: str, node: Facts) -> Lookup:
+    return Lookup(parse(text, node["config_path"]), node["environment"], release(node["version"]))
+
+
+def _is_loopback(address: Address) -> bool:
+    return address.host in ("localhost", "::1") or address.host.startswith("127.")

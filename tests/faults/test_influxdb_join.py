@@ -1,0 +1,114 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A server joins a cluster and rolls back. tests/engine/test_join.py kills the conversion at every step."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable
+from typing import Any
+
+from conftest import Run, task
+from test_influxdb_to_enterprise import ADMIN, Cluster, Server, production_server
+from test_resume import kill_at
+
+from dbfleet_lab import packages, production
+from dbfleet_lab.cache import Cache
+from dbfleet_lab.influx import Influx
+from dbfleet_lab.production_clients import Clients
+
+ROLE = "influxdb_to_enterprise"
+LICENSE = "0f8e-license-of-the-test"
+FILES = "cd /etc; stat -c '%n %a %U %G' influxdb/* default/influxdb; cat influxdb/* default/influxdb; systemctl cat influxdb"
+
+
+def prepare(server: Server, kind: str = "deb") -> str:
+    """Select the method, and return the service's files."""
+    server.variables.update(
+        fleet_package={"file": str(packages.find(Cache.of_user(), "influxdb-data", "1.2.0", kind))},
+        fleet_hosts="old1",
+        influxdb_to_enterprise_method="join",
+        influxdb_to_enterprise_license_key=LICENSE,
+    )
+    server.sh("old1", "echo GOGC=90 >> /etc/default/influxdb; systemctl restart influxdb")
+    Influx(server.address("old1")).wait()
+    return server.sh("old1", FILES)
+
+
+def add_names(server: Server) -> None:
+    assert server.cluster
+    for node in server.cluster.hosts:
+        server.cluster.sh(node, f"echo {server.address('old1')} old1 >> /etc/hosts")
+        server.sh("old1", f"echo {server.cluster.address(node)} {node} >> /etc/hosts")
+
+
+def simulated(fleet: Callable[..., Any], image: str) -> Server:
+    server: Server = fleet("--version", "1.8.10", "--prefix", "old", "--image", image, kind=Server)
+    server.cluster = fleet(
+        "--product", "influxdb-data", "--nodes", "2", "--version", "1.2.0", "--data", "none", kind=Cluster
+    )
+    return server
+
+
+def verified(run: Run, status: str = "done") -> None:
+    run.wait()
+    assert (run.statuses(), run.nodes["old1"]["data"]) == ({"old1": status}, "same"), run.text
+    assert (run.code == 0) == (status == "done")
+    reports = [file.read_text(encoding="utf-8") for file in run.reports.rglob("*") if file.is_file()]
+    assert LICENSE not in "".join([run.text, *reports])
+
+
+def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None:
+    server, model = production_server(fleet)
+    files, before = prepare(server), copy.deepcopy(model)
+    add_names(server)
+    verified(server.move("-vvv", "--diff", influxdb_to_enterprise_passwords={}))
+    host, others = Influx(server.address("old1"), ADMIN), [Influx(one.address, ADMIN) for one in server.data_nodes()]
+    assert production.differences(host, model) == []
+    assert {row[3] for row in host.query("SHOW RETENTION POLICIES ON telemetry")[0]["values"]} == {3}
+    host.close()
+
+    telegraf = ("telegraf", production.USERS["telegraf"])
+    through_host = Clients(Influx(host.address, telegraf), model, ("write", "overwrite", "backfill"))
+    for _write in range(30):
+        through_host.step()
+    with Clients(Influx(others[0].address, telegraf), model, ("write",)):
+        verified(server.move("-vvv", playbook="rollback"))
+    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
+    assert production.differences(host, before) == []
+    assert [production.differences(node, model) for node in others] == [[], []]
+
+
+def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "debian12")
+    files, effects = prepare(server), server.effects("old1")
+    with server.writer("old1"):
+        refused = server.move("--check").wait()
+    found = {one["id"] for one in refused.nodes["old1"]["findings"]}
+    assert {"name-unresolved", "clients-writing"} <= found, refused.text
+    assert server.effects("old1") == effects
+
+    add_names(server)
+    bad = packages.find(Cache.of_user(), "influxdb-data", "1.2.0", "deb")
+    verified(server.move(fleet_package={"file": str(bad.parent / "bad" / bad.name)}), "rolled_back")
+    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
+
+
+def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "rhel8")
+    files = prepare(server, "rpm")
+    add_names(server)
+    kill_at(server.move(), task(ROLE, "Copy the data into the cluster"))
+    verified(server.move())
+    assert (
+        server.sh("old1", "rpm -qa --qf '%{NAME} ' 'influxdb*'; grep GOGC /etc/default/influxdb")
+        == "influxdb-data GOGC=90"
+    )
+    assert server.move().wait().statuses() == {"old1": "nothing"}
+
+    kill_at(server.move(playbook="rollback"), task(ROLE, "Restore the OSS package, configuration and directories"))
+    verified(server.move(playbook="recover"))
+    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
+    assert server.state().split() == ["active", "enabled"]
