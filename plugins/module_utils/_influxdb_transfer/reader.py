@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import json
 import re
 import time
@@ -30,8 +31,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
     FORM,
     PAUSES,
     SERVER,
+    Nodes,
     rejected,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
@@ -53,8 +56,11 @@ class Reader(object):
     def __init__(self, server):
         # type: (Dict[str, Any]) -> None
         self._http = HttpClient(server, SERVER)
+        self._server = server
         self._patience = server["patience"]
         self._measurements = {}  # type: Dict[str, Set[bytes]]
+        self._series_limit = None  # type: Any
+        self._series_counts = {}  # type: Dict[Tuple[str, str], int]
         self.name = self._http.url.partition("://")[2]
         self.is_typed = True
 
@@ -138,8 +144,8 @@ class Reader(object):
             if not unused:
                 return []
             fixed, key = tags, unused[0]
-            where = u" WHERE " + u" AND ".join(_conditions(tags)) if tags else u""
-            values = [b""] + self._listed(database, u"SHOW TAG VALUES {0} WITH KEY = {1}{2}".format(source, quote(to_text(key)), where))
+            statement = u"SHOW TAG VALUES {0} WITH KEY = {1}{2}".format(source, quote(to_text(key)), _where(tags))
+            values = [b""] + self._listed(database, statement)
         size = min(TAG_VALUES_PER_QUERY, (len(values) + 1) // 2)
         return [fixed + [(key, values[start : start + size])] for start in range(0, len(values), size)]
 
@@ -163,8 +169,29 @@ class Reader(object):
                     raise
             time.sleep(next(pauses, PAUSES[-1]))
 
+    def _enforce_series_limit(self, database, name, tags):
+        # type: (str, bytes, Any) -> None
+        """InfluxDB Cluster drops the error of a remote shard that exceeds the limit, and returns the rest as if it were complete."""
+        if self._series_limit is None:
+            self._series_limit = self._cluster_series_limit()
+        if self._series_limit:
+            query = database, u"SHOW SERIES FROM {0}{1} LIMIT {2}".format(_measurement(name), _where(tags), self._series_limit + 1)
+            if query not in self._series_counts:
+                self._series_counts[query] = len(self._listed(*query))
+            if self._series_counts[query] > self._series_limit:
+                raise QueryFailed(SERIES_LIMIT + " limit exceeded")
+
+    def _cluster_series_limit(self):
+        # type: () -> int
+        """Return max-select-series of InfluxDB Cluster; 0 for other products."""
+        with contextlib.closing(Nodes([self._server], 0, time.time, time.sleep)) as node:
+            found = {key: value for row in node.query("SHOW DIAGNOSTICS") for key, value in row.items()}
+        return int(found.get(SERIES_LIMIT, 0)) if is_open_cluster(found.get("Version", "")) else 0
+
     def _chunks(self, place, selections, tags=()):
         # type: (Any, List[Any], Any) -> Iterator[Chunk]
+        for selection in selections:
+            self._enforce_series_limit(place.database, selection[0], tags)
         statements = [_select(place, _measurement(name), first, last, tags) for name, first, last in selections]
         for number, found in self._series(place.database, statements) if statements else ():
             name = found[b"name"]
@@ -214,6 +241,11 @@ def _select(place, measurement, first, last, tags):
     source = u".".join([quote(to_text(name)) for name in place] + [measurement])
     conditions = [u"time >= {0}".format(first), u"time <= {0}".format(last)] + _conditions(tags)
     return u"SELECT *::field FROM {0} WHERE {1} GROUP BY *".format(source, u" AND ".join(conditions))
+
+
+def _where(tags):
+    # type: (Any) -> str
+    return u" WHERE " + u" AND ".join(_conditions(tags)) if tags else u""
 
 
 def _conditions(tags):

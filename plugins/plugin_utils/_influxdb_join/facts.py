@@ -27,7 +27,7 @@ def join_node(summary: Facts, join: Facts, package: Facts, hosts: Sequence[str])
         return {**common, "moved": False, "package": package_facts(package), "disk_needed": needed}
     context = join["context"]
     recorded = {
-        "version": context["source"],
+        "version": context["target" if join["phase"] == JOINED else "source"],
         "target_version": context["target"],
         "package_manager": context["manager"],
     }

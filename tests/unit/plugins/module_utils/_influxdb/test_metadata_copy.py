@@ -123,3 +123,12 @@ def test_a_duration_that_no_server_shows_is_refused(carry):
     odd = dict(METRICS, retention_policies=[dict(FOREVER, duration=u"a week")])
     with pytest.raises(FleetError, match="168h0m0s"):
         carry(Server(), metadata={"databases": [odd], "users": []})
+
+
+@pytest.mark.parametrize(("version", "due", "counts"), [("1.12.2", True, (1, 0)), ("1.12.2", False, (0, 0)), ("1.8.11", True, (0, 1))])
+def test_write_limits_are_set_on_request_or_reported(carry, version, due, counts):
+    server = Server([METRICS])
+    server.ping = lambda: {"version": version}
+    limited = dict(METRICS, retention_policies=[dict(FOREVER, past_write_limit="1h0m0s", future_write_limit="0s")])
+    found = carry(server, metadata={"databases": [limited], "users": []}, write_limits=due)
+    assert (sum(text.endswith("PAST LIMIT 3600s") for text in server.done), len(found["different"])) == counts

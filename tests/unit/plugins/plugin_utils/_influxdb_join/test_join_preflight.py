@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import base64
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_join import checks, config, facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import parse
+
+OSS = """\
+bind-address = "127.0.0.1:9088"
+[data]
+  dir = "/srv/influx/data"  # fast disk
+[coordinator]
+  query-timeout = "9s"
+[http]
+  auth-enabled = true
+"""
+FILE = {"content": base64.b64encode(OSS.encode())}
+NODE = {"config_path": "/etc/i.conf", "environment": {}, "version": "1.8.10", "settings": settings(OSS, {}, "1.8.10")}
+KEY = 'hidden"\n[x]'
+OPTIONS = {"version": "1.8.10-c1.8.10", "hostname": "old", "license_key": KEY, "license_path": "", "meta_ssl": False, "shared_secret": "hidden too", "config": {"http": {"max-row-limit": 5}}}
+CONFIG = config.config_facts(FILE, NODE, OPTIONS)
+HOST = {"obstacles": [], "missing_files": [], "needed_bytes": 2000, "disks": [], "unresolved": [], "foreign_addresses": []}
+PEER = "address: 10.0.0.1 STREAM old\r\ndisk: Filesystem 1024-blocks Used Available\r\ndisk: /dev/a 9 1 8 1% /\r\nchecked"
+CLUSTER = {"members": [{"kind": "data", "address": "d1:8088", "https": False}], "shards": []}
+JOIN = {"phase": "joined", "damaged": [], "context": {"address": "old:9088"}}
+
+
+def ids(findings):
+    return [one["id"] for one in findings]
+
+
+def test_the_configuration_is_kept_and_completed():
+    text = config.node_config(FILE, NODE, OPTIONS)
+    found = parse(text, "")
+    assert "# fast disk" in text
+    assert (found["hostname"], found["bind-address"], CONFIG["address"]) == ("old", ":9088", "old:9088")
+    assert found["enterprise"] == {"license-key": KEY, "license-path": ""}
+    assert (found["cluster"], found["hinted-handoff"]) == ({"query-timeout": "9s"}, {"dir": "/srv/influx/hh"})
+    assert found["http"] == {"auth-enabled": True, "max-row-limit": 5}
+    assert "license-key" in CONFIG["diff"]
+    assert "hidden" not in str(CONFIG)
+
+
+@pytest.mark.parametrize(
+    ("options", "environment", "error"),
+    [
+        ({"license_key": ""}, {}, "needs a license"),
+        ({"license_path": "/l"}, {}, "both set"),
+        ({"hostname": "localhost"}, {}, "cannot reach the host name"),
+        ({"hostname": "a b"}, {}, "cannot reach the host name"),
+        ({"config": {"data": {"dir": "/x"}}}, {}, "must not change"),
+        ({"config": {"data": {"x": None}}}, {}, "no usable value"),
+        ({}, {"INFLUXDB_BIND_ADDRESS": "127.0.0.1:8088"}, "would listen on"),
+    ],
+)
+def test_unusable_settings(options, environment, error):
+    assert error in config.config_facts(FILE, NODE | {"environment": environment}, OPTIONS | options)["error"]
+
+
+@pytest.mark.parametrize(
+    ("host", "output", "expected"),
+    [
+        ({}, PEER, []),
+        ({}, "", ["peer-unchecked"]),
+        ({}, "checked", ["name-unresolved"]),
+        ({"unresolved": ["meta1"]}, PEER, ["name-unresolved"]),
+        ({"foreign_addresses": ["10.0.0.1"]}, PEER, ["name-mismatch"]),
+        ({"needed_bytes": 9000}, PEER, ["join-disk-space"]),
+        ({"disks": [{"path": "/d", "free": 1, "needed": 2}]}, PEER, ["join-disk-space"]),
+        ({"obstacles": ["a mount"], "missing_files": ["/l"]}, PEER, ["join-directories", "join-config"]),
+    ],
+)
+def test_host_findings(host, output, expected):
+    peers = facts.peers([{"item": "d1", "stdout": output}])
+    assert ids(checks.host_findings(HOST | host, CONFIG, ["d1"], peers)) == expected
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason", "expected"),
+    [
+        ({}, "node-not-empty", []),
+        ({}, "no-command", ["cluster-unchecked"]),
+        ({"address": "D1:8088"}, None, ["join-config"]),
+        ({"http": {"https": True}}, None, ["join-config"]),
+        ({"auth": False}, None, ["auth-differs"]),
+    ],
+)
+def test_cluster_findings(changes, reason, expected):
+    assert ids(checks.cluster_findings(CLUSTER, CONFIG | changes, {"auth_enabled": True}, {"reason": reason})) == expected
+
+
+def test_data_findings():
+    found = checks.data_findings({"metadata": {"databases": []}}, {"databases": [{"name": "a"}]}, 1, ["10.0.0.7"])
+    assert ids(found) == ["clients-writing", "databases-left", "single-replica"]
+
+
+def test_rollback_findings():
+    single = CLUSTER | {"shards": [{"id": 3, "database": "a", "owners": [{"address": "old:9088"}]}]}
+    found = [ids(checks.rollback_findings(JOIN, cluster)) for cluster in (CLUSTER, single, {"msg": "down"})]
+    assert found == [["writes-since-join"], ["last-copy"], ["cluster-unchecked"]]
+    assert checks.rollback_findings(JOIN | {"phase": "replacing"}, {"msg": "down"}) == []
+    assert ids(checks.rollback_findings(JOIN | {"damaged": ["/d"]}, CLUSTER)) == ["rollback-removed"]
+    assert ids(checks.resume_findings([], JOIN | {"phase": "restoring"}, {}, 0)) == ["join-unfinished"]
