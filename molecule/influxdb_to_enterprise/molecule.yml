@@ -1,5 +1,6 @@
 ---
 # The data of a server of 1.8.10 moves into a cluster of two data nodes, while a client writes: to the server, to both sides, to the cluster.
+# Before that, the server joins the cluster and is rolled back (join.yml).
 ansible:
   env:
     LAB_UP: --version 1.8.10 --auth --prefix old and --product influxdb-data --version 1.2.0 --nodes 2 --data none

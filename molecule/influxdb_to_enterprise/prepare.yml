@@ -23,6 +23,9 @@
         mode: "0644"
       delegate_to: localhost
 
+- name: Join the cluster and roll back
+  ansible.builtin.import_playbook: join.yml
+
 - name: Have a client that writes
   hosts: localhost
   gather_facts: false

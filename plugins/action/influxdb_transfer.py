@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of a transfer: call the module until the end, show how far it is, and bear a lost connection meanwhile."""
+"""Polls a transfer until it ends, prints its progress, and reconnects after a lost connection."""
 
 from __future__ import annotations
 
@@ -50,9 +50,9 @@ class ActionModule(FollowingAction):
 
 
 class TransferFollower(Follower):
-    """Begun by the first call alone, as a migration is."""
+    """Only the first call starts the job."""
 
-    goes_on = "a transfer or comparison that has begun goes on by itself"
+    goes_on = "a transfer or comparison that has started continues on the node"
 
     def _late(self, progress: Answer) -> FleetError:
         return too_late(self.limit, progress)

@@ -46,6 +46,10 @@ options:
     description: Seconds to wait for a connection, and for the next byte of a response. A request is made once and not tried again.
     type: int
     default: 30
+"""
+
+    REQUIREMENTS = r"""
+options: {}
 requirements:
   - requests >= 2.20.0 (Python library), on the host on which the module runs
 """

@@ -13,7 +13,7 @@ options:
   data_nodes:
     description:
       - The address of every data node of the cluster, or that of the one server.
-      - A transfer passes over a node that is down. A comparison reads through each of them.
+      - A transfer skips a node that is down. A comparison reads through each of them.
     type: list
     elements: dict
     required: true
@@ -30,7 +30,7 @@ options:
     type: int
     default: 8086
   ssl:
-    description: Whether they speak HTTPS.
+    description: Whether they use HTTPS.
     type: bool
     default: false
   validate_certs:
@@ -41,19 +41,18 @@ options:
     description: PEM file on the node with the certificate authorities to trust. Without it, those that the node trusts.
     type: path
   username:
-    description: An administrator of the target. Needed only where it asks for a password.
+    description: An administrator of the target. Needed only with authentication.
     type: str
   password:
     description: Password of O(username). It is sent in a header, and written nowhere.
     type: str
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of an answer.
+    description: Seconds to wait for a connection, and for the next byte of a response.
     type: int
     default: 30
   patience:
     description:
-      - Seconds for which a request is tried again while no data node takes it, because they are down, overloaded or answer with an error of
-        the server. After that the job ends with a failure.
+      - Seconds for which a request is retried while the data nodes are down, overloaded or return server errors.
       - A data node that cannot write to its disk ends it at once.
     type: int
     default: 600

@@ -32,7 +32,7 @@ attributes:
     description: The data of the source is the same before and after.
 options:
   connections:
-    description: How many requests are under way at a time. Fewer are a smaller load for the target.
+    description: Number of concurrent write requests. Lower it to reduce the load on the target.
     type: int
     default: 4
   conflicts:
@@ -55,7 +55,7 @@ seealso:
   - module: dbfleet.upgrade.influxdb_hinted_handoff_info
     description: See whether a data node that was down has all points.
 notes:
-  - Needs root, or the user of the service. Writes nothing to the folders of the server.
+  - Needs root, or the user of the service. Writes nothing to the server's directories.
   - Tested with InfluxDB Cluster and InfluxDB OSS as the target. Not tested on InfluxDB Enterprise.
 """
 
@@ -100,16 +100,16 @@ unsent_dir:
   returned: success
   type: str
 expired_values:
-  description: Number of values that the target did not take as they are older than its retention policy keeps them.
+  description: Number of values that are older than the duration of the target's retention policy.
   returned: success
   type: int
 refused_values:
   description: Number of values that the target refused or that line protocol cannot carry. The module fails unless they are accepted.
-  returned: always, but for refusals before the start
+  returned: once the transfer has started
   type: int
 refused:
-  description: Why, at most 20 reasons.
-  returned: always, but for refusals before the start
+  description: The reasons for refused values, at most 20.
+  returned: once the transfer has started
   type: list
   elements: dict
   contains:
@@ -120,7 +120,7 @@ refused:
       description: The retention policy.
       type: str
     reason:
-      description: What the target said.
+      description: The target's error message.
       type: str
     count:
       description: Number of values.
@@ -136,7 +136,7 @@ refused:
       example: cpu,host=web1 load=0.5 1594598400000000000
 unread:
   description: Shards with a damaged file, or for which the target rejects queries. The module fails unless they are accepted.
-  returned: always, but for refusals before the start
+  returned: once the transfer has started
   type: list
   elements: str
 deleted:
@@ -146,7 +146,7 @@ deleted:
   elements: str
   sample: [metrics/autogen/17]
 progress:
-  description: How far the transfer is. On failure too. Sizes are those of the source's files.
+  description: The progress, also returned on failure. Sizes are those of the source's files.
   returned: success
   type: dict
   contains:
@@ -184,7 +184,7 @@ progress:
     seconds_left: 64
     shard: metrics/autogen/17
 seconds:
-  description: From the beginning to the end. Not a part of the state.
+  description: The duration of the call.
   returned: success
   type: float
 reason:
@@ -193,9 +193,9 @@ reason:
       keeps its points for a shorter time; V(running), another transfer runs.
     - V(refused), the target did not take every value; V(unread), a shard could not be read;
       V(busy), the target took no requests for O(patience); V(full), a data node cannot write to its disk; V(state),
-      O(state_dir) has no room.
-    - V(interrupted), the process of the transfer is gone; V(limit), it is not over yet; V(error), it ended with an error of its own.
-    - V(credentials), V(tls), V(unreachable) or V(server), the target could not be asked.
+      O(state_dir) is full.
+    - V(interrupted), the process of the transfer is gone; V(limit), it is not over yet; V(error), an internal error.
+    - V(credentials), V(tls), V(unreachable) or V(server), the target could not be queried.
   returned: failure
   type: str
 """

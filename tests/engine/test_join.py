@@ -20,7 +20,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import bl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import conversion, directories, inspection, record
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
+    conversion,
+    directories,
+    inspection,
+    record,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import state as transfer_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 
@@ -51,7 +56,9 @@ class Host:
             (root / name).write_text(text)
         (root / "lib/data").symlink_to("real")
         self.dirs = {part: str(root / "lib" / part[:-4]) for part in directories.PARTS}
-        old, new = ({"name": one, "path": str(root / one), "sha256": hashlib.sha256().hexdigest()} for one in (OSS, DATA))
+        old, new = (
+            {"name": one, "path": str(root / one), "sha256": hashlib.sha256().hexdigest()} for one in (OSS, DATA)
+        )
         self.plan = dict(self.dirs, id="influxdb_to_enterprise_join-1.8.10-1.2.0", group=str(os.getgid()), package=new)
         self.plan.update(old_packages=[old], config_path=str(self.config), config_src=str(root / "new.conf"))
         self.original = self.survey()
@@ -92,10 +99,15 @@ class Host:
         return killed
 
     def node(self, _record, log):
-        new, old = (SimpleNamespace(port=1, timeout=0, ask=lambda one=one: self.running == one, passes=bool) for one in (DATA, OSS))
+        new, old = (
+            SimpleNamespace(port=1, timeout=0, ask=lambda one=one: self.running == one, passes=bool)
+            for one in (DATA, OSS)
+        )
         clocks = {"now": time.time, "clock": time.time, "sleep": nothing, "run_command": nothing}
         processes = SimpleNamespace(serving=nothing)
-        return SimpleNamespace(service=self, packages=self, processes=processes, probe=new, old_probe=old, log=log, **clocks)
+        return SimpleNamespace(
+            service=self, packages=self, processes=processes, probe=new, old_probe=old, log=log, **clocks
+        )
 
     def files(self):
         return [str(self.defaults)]

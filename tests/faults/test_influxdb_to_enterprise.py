@@ -153,9 +153,7 @@ def test_a_data_node_without_room_is_named_and_the_next_run_goes_on(server: Serv
     Influx(server.address("old1"), ADMIN).write("metrics", "autogen", late)
     full = server.move().wait()
     assert full.code != 0
-    assert (
-        f"http://{server.data_nodes()[1].address}:8086 does not store what it is sent" in full.nodes["old1"]["reason"]
-    )
+    assert f"http://{server.data_nodes()[1].address}:8086 cannot store writes" in full.nodes["old1"]["reason"]
     server.cluster.sh("data2", "rm /dev/shm/filled; systemctl restart influxdb")
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 

@@ -145,6 +145,7 @@ class Conversion(object):
             files=service_files.save(node, self._old_names[0], known["config_path"], self._backup),
             parents=[dict(files.ownership(path), below=False) for path in sorted(parents) if os.path.isdir(path)],
             runtime=runtime.record([node.service.name], node.processes),
+            config_file=os.path.realpath(known["config_path"]),
             enabled=node.service.enabled(),
         )
         files.sync_tree(self._backup)
@@ -173,7 +174,7 @@ class Conversion(object):
     def _configure_data_node(self):
         # type: () -> None
         known = self._known
-        service_files.restore([one for one in known["files"] if one["edited"]])
+        service_files.restore([one for one in known["files"] if one["edited"] and one["path"] != known["config_file"]])
         service_files.make_parent(known["config_path"])
         files.replace_file(os.path.join(self._backup, NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
 

@@ -30,29 +30,26 @@ except ImportError:  # Python 2.7 on the node has no typing
 SERVER = "an InfluxDB server"
 
 PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0)
-"""Seconds after a node was busy, or none was up; the last one from then on."""
+"""Backoff in seconds. The last value repeats."""
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 REFUSAL = re.compile("partial write: |nil shard group|field type conflict")
 """Errors that are about the points, although a data node may report them with status 500."""
 TOO_FEW = "partial write"
-"""What a data node says where some of them stored it (observed)."""
+"""The error when only some replicas stored a write."""
 FAILURES = "SHOW STATS FOR 'coordinator'; SHOW STATS FOR 'cluster'"
 """InfluxDB Cluster has writeShardFail in the first, InfluxDB Enterprise in the second."""
 
 FULL = re.compile("no space left on device|disk quota exceeded|read-only file system")
-"""What is in the answer of a server that cannot write to its disk. Once there is room, it goes on to refuse points of the same shards
-until it is started again (observed)."""
+"""Errors of a server that cannot write to its disk. It rejects writes to the same shards until it is restarted."""
 
 
 class Nodes(object):
-    """Servers that all take the same requests: the data nodes of a cluster, or one server. patience: seconds in which none of them takes a
-    request until that is a failure; first: the number of the one to begin with.
-    """
+    """The data nodes of a cluster, or one server. patience: seconds to retry a request; first: index of the first node to use."""
 
     def __init__(self, servers, patience, clock, sleep, first=0):
         # type: (List[Dict[str, Any]], float, Callable[[], float], Callable[[float], Any], int) -> None
-        self._kept = [HttpClient(server, SERVER) for server in servers]
+        self._clients = [HttpClient(server, SERVER) for server in servers]
         self._at = first % len(servers)
         self._patience = patience
         self._clock = clock
@@ -61,13 +58,13 @@ class Nodes(object):
     @property
     def url(self):
         # type: () -> str
-        """That of the one which answered last."""
-        return self._kept[self._at].url
+        """The URL of the node that responded last."""
+        return self._clients[self._at].url
 
     def query(self, text, database=""):
         # type: (str, str) -> List[Row]
-        """The rows of the answer of the first one that answers."""
-        reply = self.send("GET", _question(text, database))
+        """Return the rows from the first node that responds."""
+        reply = self.send("GET", _query_path(text, database))
         return _rows(self.url, text, reply)
 
     def execute(self, text):
@@ -76,11 +73,11 @@ class Nodes(object):
 
     def failures(self):
         # type: () -> Dict[str, int]
-        """How many writes of the others each data node did not store, by its URL. {} where one of them does not answer."""
+        """Return the number of failed remote writes by node URL, or {} if any node does not respond."""
         found = {}
-        for node in self._kept:
+        for node in self._clients:
             try:
-                rows = _rows(node.url, FAILURES, node.send("GET", _question(FAILURES)))
+                rows = _rows(node.url, FAILURES, node.send("GET", _query_path(FAILURES)))
             except FleetError:
                 return {}
             found[node.url] = sum(row.get("writeShardFail", 0) for row in rows)
@@ -88,12 +85,12 @@ class Nodes(object):
 
     def turn(self):
         # type: () -> None
-        """Begin with the next one from now on."""
-        self._at = (self._at + 1) % len(self._kept)
+        """Switch to the next node."""
+        self._at = (self._at + 1) % len(self._clients)
 
     def send(self, method, path, data=None, headers=None):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
-        """The answer of the first node that is up to it."""
+        """Return the response of the first node that is neither down nor busy."""
         deadline = self._clock() + self._patience
         down, pauses = 0, 0
         while True:
@@ -105,9 +102,9 @@ class Nodes(object):
                     raise
                 self.turn()
                 down += 1
-                if reason == "unreachable" and down < len(self._kept):
+                if reason == "unreachable" and down < len(self._clients):
                     continue
-                # Data nodes do a part of each other's work, so that the others of one that is busy get time too.
+                # Data nodes forward writes to each other, so back off from all of them.
                 if self._clock() >= deadline:
                     raise
                 self._sleep(PAUSES[min(pauses, len(PAUSES) - 1)])
@@ -115,22 +112,22 @@ class Nodes(object):
 
     def close(self):
         # type: () -> None
-        for kept in self._kept:
-            kept.close()
+        for client in self._clients:
+            client.close()
 
     def _send(self, method, path, data, headers):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
-        node = self._kept[self._at]
+        node = self._clients[self._at]
         reply = node.send(method, path, data, headers)
         text = connection.error_text(reply.text)
         if reply.code in (401, 403):
             raise rejected(node.url, text)
-        # All else may pass, 404 too: a node may not know yet what was made on another one.
+        # Other errors may be transient, even 404: metadata takes time to reach every node.
         if reply.code not in (200, 204, 400, 413) and text != TOO_FEW and not REFUSAL.search(text) and not FULL.search(text):
             raise FleetError(
-                "{0} answers {1}: {2}".format(node.url, reply.code, text),
+                "{0} returned {1}: {2}".format(node.url, reply.code, text),
                 "a server that takes requests",
-                "see its log, and run again: what is finished is not sent again",
+                "see its log, and run again to resume",
                 reason="busy",
             )
         return reply
@@ -142,7 +139,7 @@ def rejected(url, text):
     return FleetError("{0} refuses the credentials: {1}".format(url, text), "an administrator", remedy, reason="credentials")
 
 
-def _question(text, database=""):
+def _query_path(text, database=""):
     # type: (str, str) -> str
     """A chunked response is not cut off at max-row-limit."""
     return "/query?" + urlencode({"q": to_bytes(text), "db": to_bytes(database), "chunked": "true"})
@@ -156,8 +153,8 @@ def _rows(url, text, reply):
             raise ValueError("it is empty")
         for result in results:
             if "error" in result:
-                message = "{0} answers {1} to {2}".format(url, to_native(result["error"]), to_native(text))
-                raise FleetError(message, "an answer", "see its log", reason="server")
+                message = "{0} returned {1} for {2}".format(url, to_native(result["error"]), to_native(text))
+                raise FleetError(message, "a result", "see its log", reason="server")
         return [
             Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
             for result in results

@@ -49,10 +49,9 @@ RELAYED = "error code "
 """Precedes an error that a data node reports for another one."""
 
 ALL, ONE = "all", "one"
-"""How many owners of a shard have to store a write. Where not all of them do in time, hinted handoff brings it to the others later. So the
-slowest one sets the pace, as with influx -import, until one is down."""
+"""Consistency levels. With ALL the slowest replica sets the pace. While a node is down, ONE leaves its writes to hinted handoff."""
 LENIENT = 300.0
-"""Seconds until all of them are asked for again. One that hangs costs each request of that kind the write-timeout of the data nodes."""
+"""Seconds until ALL is tried again. A hung node delays each such request by the write-timeout."""
 
 
 class Batch(object):
@@ -213,7 +212,7 @@ class Writer(object):
         if FULL.search(text):
             raise _full(self._failing(nodes) if RELAYED in text else [nodes.url], text)
         if text == TOO_FEW and level == ALL:
-            # A data node counts what it did not store for another one, and nothing of what it was asked for itself.
+            # A data node counts only failed remote writes, so resend through the others.
             again, failing = _resend(nodes, request), self._failing(nodes)
             if REFUSAL.search(again):
                 return again
@@ -225,7 +224,7 @@ class Writer(object):
 
     def _failing(self, nodes):
         # type: (Nodes) -> List[str]
-        """The data nodes that did not store what another one sent them, since the last look."""
+        """Return the data nodes with failed remote writes since the last call."""
         found, before = nodes.failures(), self._failures
         self._failures = dict(before, **found)
         return sorted(url for url, count in found.items() if count > before.get(url, count))
@@ -257,12 +256,10 @@ def split(values, error, dropped):
 
 def _full(failing, text):
     # type: (List[str], str) -> FleetError
-    """failing: the URLs of those data nodes, as far as they are known; text: what was answered."""
+    """Return the error for a full disk. failing: the URLs of the affected nodes, if known; text: the server's error."""
     return FleetError(
-        "{0} does not store what it is sent: {1}".format(some(failing) or "A data node", text),
-        "room on the disk of every data node",
-        "make room there, restart its service, which refuses a part otherwise, and run again: what is finished is not sent again. "
-        "If its disk has room, see its log",
+        "{0} cannot store writes: {1}".format(some(failing) or "A data node", text),
+        remedy="free disk space there, restart its service, and run again to resume. If the disk is not full, see its log",
         reason="full",
     )
 
@@ -275,6 +272,6 @@ def _path(place, level):
 
 def _compressed(lines):
     # type: (bytes) -> bytes
-    """As gzip, with little effort: more costs the node more than it spares the network."""
+    """Return gzip at level 1: higher levels cost more CPU time than they save on the network."""
     packer = zlib.compressobj(1, zlib.DEFLATED, 16 + zlib.MAX_WBITS)
     return packer.compress(lines) + packer.flush()

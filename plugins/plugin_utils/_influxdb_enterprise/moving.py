@@ -262,7 +262,7 @@ def sent(transfer: Facts) -> str:
     """Summarize the result of influxdb_transfer."""
     copied = f"{plural(transfer['stored_values'], 'value')} of {plural(transfer['progress']['shards_total'], 'shard')} copied"
     others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
-    counts = [f"{transfer[key]:,} {label}" for key, label in others.items() if transfer[key]]
+    counts = [f"{transfer[key]} {label}" for key, label in others.items() if transfer[key]]
     return ", ".join([copied if transfer["changed"] else "nothing new to copy", *counts])
 
 

@@ -11,13 +11,13 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
 
-SERVER = {"host": "127.0.0.1", "port": 0, "ssl": False, "username": None, "timeout": 1, "patience": 0}
+SERVER = {"host": "127.0.0.1", "port": 0, "ssl": False, "username": None, "password": None, "timeout": 1, "patience": 0}
 
 
 class Limited(Reader):
     """Has a value at each timestamp, and rejects a query for more than ten."""
 
-    def _chunks(self, place, selections):
+    def _chunks(self, place, selections, tags):
         found = [(name, time) for name, first, last in selections for time in range(first, last + 1)]
         if len(found) > 10:
             raise QueryFailed("max-select-point limit exceeed")

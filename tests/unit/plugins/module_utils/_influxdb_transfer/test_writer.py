@@ -156,7 +156,7 @@ def test_a_disk_that_takes_nothing_is_a_failure_at_once(server, answer):
     with pytest.raises(FleetError) as caught:
         write(LINES, [address(server)], clock)
     assert caught.value.facts["reason"] == "full" and clock.slept == [] and len(server.writes) == 1
-    assert str(caught.value).startswith("{0} does not store what it is sent".format(url(server))) and answer in str(caught.value)
+    assert str(caught.value).startswith("{0} cannot store writes".format(url(server))) and answer in str(caught.value)
 
 
 @pytest.mark.parametrize(
@@ -182,7 +182,7 @@ def test_the_full_disk_of_another_data_node_is_told_of_that_one(server, other, a
     with pytest.raises(FleetError) as caught:
         write(LINES, [address(server), address(other)])
     assert caught.value.facts["reason"] == "full" and answer in str(caught.value)
-    assert str(caught.value).startswith("{0} does not store what it is sent".format(url(other)))
+    assert str(caught.value).startswith("{0} cannot store writes".format(url(other)))
 
 
 def test_a_target_that_takes_nothing_is_a_failure_in_the_end(server, closed):

@@ -24,10 +24,27 @@ bind-address = "127.0.0.1:9088"
 FILE = {"content": base64.b64encode(OSS.encode())}
 NODE = {"config_path": "/etc/i.conf", "environment": {}, "version": "1.8.10", "settings": settings(OSS, {}, "1.8.10")}
 KEY = 'hidden"\n[x]'
-OPTIONS = {"version": "1.8.10-c1.8.10", "hostname": "old", "license_key": KEY, "license_path": "", "meta_ssl": False, "shared_secret": "hidden too", "config": {"http": {"max-row-limit": 5}}}
+OPTIONS = {
+    "version": "1.8.10-c1.8.10",
+    "hostname": "old",
+    "license_key": KEY,
+    "license_path": "",
+    "meta_ssl": False,
+    "shared_secret": "hidden too",
+    "config": {"http": {"max-row-limit": 5}},
+}
 CONFIG = config.config_facts(FILE, NODE, OPTIONS)
-HOST = {"obstacles": [], "missing_files": [], "needed_bytes": 2000, "disks": [], "unresolved": [], "foreign_addresses": []}
-PEER = "address: 10.0.0.1 STREAM old\r\ndisk: Filesystem 1024-blocks Used Available\r\ndisk: /dev/a 9 1 8 1% /\r\nchecked"
+HOST = {
+    "obstacles": [],
+    "missing_files": [],
+    "needed_bytes": 2000,
+    "disks": [],
+    "unresolved": [],
+    "foreign_addresses": [],
+}
+PEER = (
+    "address: 10.0.0.1 STREAM old\r\ndisk: Filesystem 1024-blocks Used Available\r\ndisk: /dev/a 9 1 8 1% /\r\nchecked"
+)
 CLUSTER = {"members": [{"kind": "data", "address": "d1:8088", "https": False}], "shards": []}
 JOIN = {"phase": "joined", "damaged": [], "context": {"address": "old:9088"}}
 
@@ -93,7 +110,9 @@ def test_host_findings(host, output, expected):
     ],
 )
 def test_cluster_findings(changes, reason, expected):
-    assert ids(checks.cluster_findings(CLUSTER, CONFIG | changes, {"auth_enabled": True}, {"reason": reason})) == expected
+    assert (
+        ids(checks.cluster_findings(CLUSTER, CONFIG | changes, {"auth_enabled": True}, {"reason": reason})) == expected
+    )
 
 
 def test_data_findings():

@@ -1,0 +1,101 @@
+---
+auth-differs:
+  severity: blocker
+  meaning: "Join: `[http] auth-enabled` differs from the cluster's. Without it, the new node would serve all of the cluster's data to anyone."
+  action: Set it in `influxdb_to_enterprise_config`.
+clients-writing:
+  severity: blocker
+  meaning: "Join: clients still write to the server."
+  action: Stop them, or accept that their writes fail during the downtime.
+cluster-empty:
+  severity: error
+  meaning: "The cluster has no data node."
+  action: Add one.
+cluster-mixed:
+  severity: error
+  meaning: "The cluster members run different versions."
+  action: Finish the cluster's upgrade.
+database-dropped:
+  severity: warning
+  meaning: "An earlier run copied a database that is now dropped or not selected."
+  action: Drop it in the cluster if it is unwanted.
+database-exists:
+  severity: blocker
+  meaning: "The cluster has a database of the same name that this migration did not create."
+  action: Drop it there, or accept that the data is merged.
+databases-left:
+  severity: blocker
+  meaning: "Join: databases that are not selected would no longer be served."
+  action: Add them to `influxdb_to_enterprise_databases`.
+databases-none:
+  severity: error
+  meaning: "No database is selected."
+  action: Correct `influxdb_to_enterprise_databases`.
+join-config:
+  severity: error
+  meaning: "The data node's license, host name, bind address or HTTPS setting is unusable."
+  action: Set the variable that the message names.
+join-directories:
+  severity: error
+  meaning: "A directory cannot be renamed: it is a mount point or contains another one, or `PATH.dbfleet-oss` exists."
+  action: Move the data into a subdirectory, or use the method `copy`.
+join-disk-space:
+  severity: blocker
+  meaning: "The server or a data node has less free disk space than the import is estimated to need."
+  action: Free disk space.
+join-package:
+  severity: error
+  meaning: "The data node or the OSS server is not available as a deb or rpm file."
+  action: Set `fleet_package` or `fleet_rollback_package`, or use the method `copy`.
+join-unfinished:
+  severity: error
+  meaning: "A rollback of the join was interrupted."
+  action: Run the playbook `recover`.
+last-copy:
+  severity: error
+  meaning: "Rollback of a join: the node has the only replica of some shards."
+  action: Copy them to another node with `influxdb_cluster_shard`.
+metadata-differs:
+  severity: warning
+  meaning: "Existing metadata in the cluster differs from the server's, or the cluster does not support write limits."
+  action: Change it manually if needed.
+name-mismatch:
+  severity: blocker
+  meaning: "Join: a cluster node resolves the server's name to an address that the server does not have."
+  action: Correct DNS or `/etc/hosts`. Accept it if the address is translated (NAT).
+name-unresolved:
+  severity: error
+  meaning: "Join: the server and a cluster node cannot resolve each other's names."
+  action: Correct DNS or `/etc/hosts`, or set `influxdb_to_enterprise_hostname`.
+password-missing:
+  severity: blocker
+  meaning: "Users cannot be created, because the cluster does not accept their password hashes."
+  action: Set `influxdb_to_enterprise_passwords`, or accept that they are left out.
+peer-unchecked:
+  severity: blocker
+  meaning: "Join: Ansible cannot reach a cluster node to check name resolution and disk space."
+  action: Make it reachable, or check both yourself.
+single-replica:
+  severity: blocker
+  meaning: "Join: with a replication factor of 1, a rollback is refused until the node's shards are copied."
+  action: Raise `influxdb_to_enterprise_replication`.
+subscriptions:
+  severity: warning
+  meaning: "Subscriptions are not copied."
+  action: Create them in the cluster after the migration.
+values-different:
+  severity: blocker
+  meaning: "The comparison found other values in the cluster."
+  action: Accept them, or set `influxdb_to_enterprise_conflicts=overwrite`.
+values-extra:
+  severity: blocker
+  meaning: "The comparison found old values that only the cluster has."
+  action: Delete them there, or accept them.
+values-unsent:
+  severity: blocker
+  meaning: "Some values cannot be transferred."
+  action: Review the file that the message names, then accept it.
+writes-since-join:
+  severity: warning
+  meaning: "After the rollback of a join, later writes are in the cluster only."
+  action: Export them if the OSS server needs them.
