@@ -49,7 +49,7 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
     assert [begin for _limit, begin in asked] == [True, False, False]
     assert said == [
         "1/2 shards, 1.0 of 2.0 KiB, 51 B/s, about 20 s left",
-        "the connection is lost; a transfer or comparison that has begun goes on by itself; trying to reach the node again",
+        "the connection is lost; a transfer or comparison that has started continues on the node; trying to reach the node again",
         "the node can be reached again",
         "2/2 shards, 2.0 of 2.0 KiB",
     ]
