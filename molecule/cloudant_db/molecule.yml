@@ -1,5 +1,5 @@
 ---
-# Three nodes of CouchDB 3.3.3 behind HAProxy, one cluster with data, go to 3.4.3 one by one.
+# Three nodes of CouchDB 3.2.2 behind HAProxy, one cluster with data, go to 3.3.1 one by one.
 ansible:
   env:
     LAB_UP: --product couchdb --nodes 3 --balancers 1
@@ -7,11 +7,11 @@ provisioner:
   inventory:
     group_vars:
       all:
-        fleet_target_version: "3.4.3"
+        fleet_target_version: "3.3.1"
         fleet_package:
-          file: "{{ lab_packages }}/couchdb_3.4.3_amd64.deb"
+          file: "{{ lab_packages }}/couchdb_3.3.1_amd64.deb"
         fleet_rollback_package:
-          file: "{{ lab_packages }}/couchdb_3.3.3_amd64.deb"
+          file: "{{ lab_packages }}/couchdb_3.2.2_amd64.deb"
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
 verifier:
   options:

@@ -15,9 +15,6 @@
         - {file: local.ini, line: "; ours"}
         - {file: local.d/ours.ini, line: "[log]"}
         - {file: local.d/ours.ini, line: "level = warning"}
-        # One who comes back lacks what was written meanwhile for longer than a start takes.
-        - {file: local.d/ours.ini, line: "[sim]"}
-        - {file: local.d/ours.ini, line: "sync_delay = 8"}
         - {file: vm.args, line: "# ours"}
         - {file: vm.args.dpkg-old, line: "# of an upgrade by hand, long ago"}
 

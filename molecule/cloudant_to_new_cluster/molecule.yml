@@ -1,5 +1,5 @@
 ---
-# Two nodes of CouchDB 3.3.3 are the old cluster, and db3 is the new one. Clients write to the old one until the switch, then to the new one.
+# Two nodes of CouchDB 3.2.2 are the old cluster, and db3 is the new one. Clients write to the old one until the switch, then to the new one.
 ansible:
   env:
     LAB_UP: --product couchdb --nodes 3 --cluster old,old,new --data none

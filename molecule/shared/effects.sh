@@ -7,6 +7,6 @@
 # Times of access are left out, because looking is allowed, and the folder in which Ansible keeps its modules for a moment.
 find /etc /usr /opt /home /root /var/lib/dpkg /var/lib/dbfleet /var/lib/influxdb/meta -xdev \
     -not -path '/root/.ansible*' -printf '%p %T@ %s %m %u:%g %l\n' 2>/dev/null | sort
-for pid in $(pgrep -u influxdb 2>/dev/null; pgrep -u couchdb 2>/dev/null; pgrep -u cloudant 2>/dev/null); do
+for pid in $(pgrep -u influxdb 2>/dev/null; pgrep -x beam.smp 2>/dev/null; pgrep -u cloudant 2>/dev/null); do
     echo "process $pid, started at tick $(cut -d ' ' -f 22 "/proc/$pid/stat")"
 done

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Measure the collection's gate cloudant_sync on a simulated cluster that grows: gate_cost.py REPEAT COPIES..., sizes in rising order.
+"""Measure the collection's gate cloudant_sync on a real cluster that grows: gate_cost.py REPEAT COPIES..., sizes in rising order.
 
 Prints a JSON list with one entry for each size. Databases have one range with a copy on each of three nodes, and a few documents.
 """
@@ -10,32 +10,36 @@ from __future__ import annotations
 import json
 import statistics
 import sys
+import tempfile
+from pathlib import Path
 from typing import Any
 
-from couchdb_sim.cluster import ADMIN, PASSWORD, Cluster
 from gate import ask
+
+from dbfleet_lab import loopback_couchdb
+from dbfleet_lab.loopback_couchdb import HOST, PASSWORD, USER, Server
 
 HOLDERS = 3
 DOCUMENTS = [{"number": number} for number in range(5)]
 
 
-def gate_of(cluster: Cluster) -> dict[str, Any]:
+def gate_of(cluster: list[Server]) -> dict[str, Any]:
     """Ask the gate of the last node."""
-    nodes = [{"host": member.address, "port": member.port} for member in cluster.members]
-    return ask(nodes, node=cluster.members[-1].name, username=ADMIN, password=PASSWORD, wait=60)
+    nodes = [{"host": HOST, "port": member.port} for member in cluster]
+    return ask(nodes, node=cluster[-1].name, username=USER, password=PASSWORD, wait=60)
 
 
-def fill(cluster: Cluster, databases: range) -> None:
+def fill(cluster: list[Server], databases: range) -> None:
     """Make databases, and wait until nothing happens any more."""
-    first = cluster.members[0]
+    first = cluster[0]
     for number in databases:
         first.put(f"/bench-{number}?q=1&n={HOLDERS}")
-        first.request("POST", f"/bench-{number}/_bulk_docs", {"docs": DOCUMENTS})
+        first.post(f"/bench-{number}/_bulk_docs", {"docs": DOCUMENTS})
     if not gate_of(cluster)["in_sync"]:
         sys.exit("error: the copies of an idle cluster did not become equal")
 
 
-def measure(cluster: Cluster, repeat: int, databases: int) -> dict[str, Any]:
+def measure(cluster: list[Server], repeat: int, databases: int) -> dict[str, Any]:
     """Return the medians of several questions."""
     found = [gate_of(cluster) for _turn in range(repeat)]
     return {
@@ -48,7 +52,13 @@ def measure(cluster: Cluster, repeat: int, databases: int) -> dict[str, Any]:
 def main(repeat: int, copies: list[int]) -> None:
     sizes = [max(1, round(number / HOLDERS)) for number in copies]
     results = []
-    with Cluster(HOLDERS) as cluster:
+    config = {"couchdb": {"max_dbs_open": sizes[-1] + 100}}
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        loopback_couchdb.cluster(Path(directory), HOLDERS, config=config) as cluster,
+    ):
+        for name in loopback_couchdb.SYSTEM_DATABASES:
+            cluster[0].delete(f"/{name}")
         for there, databases in zip([0, *sizes], sizes, strict=False):
             fill(cluster, range(there, databases))
             results.append(measure(cluster, repeat, databases))

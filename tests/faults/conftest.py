@@ -167,7 +167,7 @@ class Fleet:
             node,
             "find /etc /usr /opt /var/lib/dpkg /var/lib/dbfleet /root /home -xdev"
             " -not -path '/root/.ansible*' -printf '%p %T@ %s %m %u\\n' 2>/dev/null | sort;"
-            f" dpkg-query -W; {self.processes}; ls /tmp /var/tmp",
+            f" dpkg-query -W 2>/dev/null || rpm -qa; {self.processes}; ls /tmp /var/tmp",
         )
         return seen.splitlines()
 

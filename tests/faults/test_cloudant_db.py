@@ -20,7 +20,7 @@ from dbfleet_lab.couch import PORT, Couch
 from dbfleet_lab.couch_fixture import ADMIN
 from dbfleet_lab.couch_load import FAILED, Load
 
-OLD, NEW = "3.3.3", "3.4.3"
+OLD, NEW = "3.2.2", "3.3.1"
 NODES = ("db1", "db2", "db3")
 MAINTENANCE, OK = "maintenance_mode", "ok"
 BACKLOG_WAITS = 8
@@ -37,7 +37,7 @@ class Cluster(Fleet):
 
     playbook: ClassVar[str] = "cloudant_db"
     release: ClassVar[tuple[str, str]] = (NEW, f"couchdb_{NEW}_amd64.deb")
-    processes: ClassVar[str] = "pgrep -u couchdb"
+    processes: ClassVar[str] = "pgrep -x beam.smp"
 
     def couch(self, node: str) -> Couch:
         return Couch(self.address(node), ADMIN)
@@ -383,7 +383,7 @@ def test_a_rehearsal_and_a_second_run_change_nothing(three: Cluster) -> None:
     before = {node: three.effects(node) for node in NODES}
     rehearsal = three.run("--check")
     assert rehearsal.code == 0, rehearsal.text
-    assert "3 nodes to be upgraded to 3.4.3 in 3 waves" in rehearsal.text
+    assert "3 nodes to be upgraded to 3.3.1 in 3 waves" in rehearsal.text
     assert {node: three.effects(node) for node in NODES} == before
     done(three, three.run())
     before = {node: three.effects(node) for node in NODES}

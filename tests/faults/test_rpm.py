@@ -100,25 +100,24 @@ def test_what_is_in_the_way_is_told_before_anything_is_changed(fleet: Callable[.
 LAB = "[lab]\\nname=lab\\nbaseurl=file:///srv/lab\\ngpgcheck=0\\n"
 REPOSITORIES = {
     "dnf": f"""
-        apt-get install -qq --no-install-recommends dnf dnf-plugins-core createrepo-c
         printf '{LAB}' > /etc/yum.repos.d/lab.repo
         printf '[main]\\nenabled = 0\\n' > /etc/dnf/plugins/local.conf""",
     "zypper": f"""
-        apt-get install -qq --no-install-recommends zypper createrepo-c
         printf '{LAB}' > /etc/zypp/repos.d/lab.repo""",
 }
-"""What gives a node the tool, and a repository; Debian's dnf has one of its own that cannot be used."""
+"""Commands that configure a repository. Debian's dnf enables a local one that does not work."""
+TOOLS = {"dnf": "dnf,dnf-plugins-core,createrepo-c", "zypper": "zypper,createrepo-c"}
 FRESH = {"dnf": "dnf -q makecache", "zypper": "zypper -q -n refresh"}
 
 
 @pytest.mark.parametrize("tool", REPOSITORIES)
 def test_a_release_that_the_nodes_own_repositories_offer(fleet: Callable[..., Fleet], tool: str) -> None:
-    one = fleet("--nodes", "1", "--image", "rhel8")
+    one = fleet("--nodes", "1", "--image", "rhel8", "--with", TOOLS[tool])
     one.sh(
         "influx1",
-        f"""set -e; export DEBIAN_FRONTEND=noninteractive
+        f"""set -e
         mkdir -p /srv/lab /etc/yum.repos.d /etc/zypp/repos.d; cd /srv/lab
-        apt-get -qq update; {REPOSITORIES[tool]}
+        {REPOSITORIES[tool]}
         for version in 1.3.9 1.4.3; do curl -sfO {lab("serve")}/influxdb-$version.x86_64.rpm; done
         createrepo_c -q .; {FRESH[tool]}""",
     )
@@ -159,7 +158,7 @@ def test_a_cluster_of_couchdb(fleet: couchdb.Start) -> None:
     settings = "cd /opt/couchdb/etc; ls *; sha256sum vm.args"
     before = [pair.sh(node, settings) for node in pair.hosts]
     documents = [couchdb.documents(pair.couch(node)) for node in pair.hosts]
-    new = {"file": str(packages("couchdb-rpm") / "couchdb-3.4.3-1.el8.x86_64.rpm")}
+    new = {"file": str(packages("couchdb-rpm") / "couchdb-3.3.1-1.el8.x86_64.rpm")}
     for options, version in (({}, couchdb.NEW), ({"playbook": "rollback", "fleet_hosts": "cloudant_db"}, couchdb.OLD)):
         run = pair.run(fleet_package=new, **options)
         assert run.code == 0, run.text

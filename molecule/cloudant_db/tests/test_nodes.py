@@ -14,18 +14,16 @@ from testinfra.host import Host
 NODES = ["db1", "db2", "db3"]
 STATE = "/var/lib/dbfleet"
 FLAG = "maintenance_mode = false"
-FORMATS = ("write_xxhash_checksums = false", "upgrade_hash_on_auth = false")
-"""What the new release writes as the old one does, which cannot read it otherwise."""
-ADDED = ("", "[couchdb]", "[chttpd_auth]", FLAG, *FORMATS)
+ADDED = ("", "[couchdb]", FLAG)
 """What the upgrade adds to the last file of the configuration, beside comments."""
 
 
 def test_new_release_serves(couch: Couch) -> None:
-    assert couch.version() == "3.4.3"
+    assert couch.version() == "3.3.1"
 
 
 def test_package_is_the_new_one(host: Host) -> None:
-    assert host.package("couchdb").version == "3.4.3~bookworm"
+    assert host.package("couchdb").version == "3.3.1~bookworm"
 
 
 def test_service_runs_and_starts_at_boot(host: Host) -> None:
@@ -43,8 +41,8 @@ def test_no_flag_would_take_it_out_at_the_next_start(couch: Couch, configuration
     assert [line for line in configuration if line.startswith("maintenance_mode")] == [FLAG]
 
 
-def test_the_old_release_can_read_what_the_new_one_writes(configuration: list[str]) -> None:
-    assert [line for line in configuration if line in FORMATS] == list(FORMATS)
+def test_view_returns_every_account(couch: Couch) -> None:
+    assert couch.get("accounts", "_design", "reports", "_view", "by_note")["rows"] == [{"key": None, "value": 142}]
 
 
 def test_members_are_those_before(couch: Couch, holdings_before: dict[str, Any]) -> None:

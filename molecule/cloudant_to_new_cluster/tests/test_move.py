@@ -49,6 +49,12 @@ def test_attachments_are_there(old: Couch, new: Couch) -> None:
     assert new.get("accounts", "with a file")["_attachments"]["größe.txt"]["length"] == 16
 
 
+def test_indexes_work(old: Couch, new: Couch) -> None:
+    view = ("accounts", "_design", "reports", "_view", "by_note")
+    assert new.get(*view)["rows"] == old.get(*view)["rows"] == [{"key": None, "value": 143}]
+    assert new.post("accounts", "_explain", body={"selector": {"number": 7}})["index"]["name"] == "by_number"
+
+
 def test_no_replication_is_left(new: Couch) -> None:
     rows = new.get("_replicator", "_all_docs")["rows"]
     assert [row["id"] for row in rows if not row["id"].startswith("_design/")] == []

@@ -14,7 +14,7 @@ from dbfleet_bench.gate import PROGRAMS, Gate
 from dbfleet_lab.couch import Couch
 from dbfleet_lab.couch_fixture import ADMIN
 
-RELEASES: Mapping[str, Sequence[str]] = {"3.3.3": ("--balancers", "1")}
+RELEASES: Mapping[str, Sequence[str]] = {"3.2.2": ("--balancers", "1")}
 STAGED_PACKAGE, CREDENTIALS = "/root/couchdb.deb", "/root/couchdb.curl"
 INSTALL = f"{Fleet.install} {STAGED_PACKAGE}"
 
@@ -26,7 +26,7 @@ class Cluster(Fleet):
     product: ClassVar[str] = "couchdb"
     playbook_name: ClassVar[str] = "cloudant_db"
     package_name: ClassVar[str] = "couchdb"
-    new: ClassVar[str] = "3.4.3"
+    new: ClassVar[str] = "3.3.1"
     releases: ClassVar[Mapping[str, Sequence[str]]] = RELEASES
 
 

@@ -17,7 +17,7 @@ import user
 from common import ToolError
 
 PROGRAMS = Path(__file__).resolve().parents[1]
-SIMULATOR = common.REPOSITORY / "tests" / "lab" / "couchdb"
+LAB = common.REPOSITORY / "tests" / "lab"
 PATIENCE = 120.0
 PAUSE = 0.1
 
@@ -28,8 +28,8 @@ def command(installation: user.Installation, program: str, *arguments: str) -> l
 
 
 def environment(installation: user.Installation) -> dict[str, str]:
-    """Return the environment in which such a program finds the collection, and the simulator."""
-    return {**os.environ, "PYTHONPATH": f"{installation.folder}{os.pathsep}{SIMULATOR}"}
+    """Return the environment in which such a program finds the collection and the lab."""
+    return {**os.environ, "PYTHONPATH": f"{installation.folder}{os.pathsep}{LAB}"}
 
 
 class Gate:

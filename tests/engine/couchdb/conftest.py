@@ -45,7 +45,7 @@ def shared_cluster(tmp_path_factory):
         def get(size, version):
             if (size, version) in started:
                 nodes, originals = started[size, version]
-                for node, original in zip(nodes, originals):
+                for node, original in zip(nodes, originals, strict=True):
                     restore(node, version, original)
                 loopback_couchdb.wait_connected(nodes)
                 nodes[0].reset()

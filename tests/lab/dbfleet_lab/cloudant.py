@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 
 from dbfleet_lab import cloudant_packages, couch_fixture, packages
 from dbfleet_lab.clustered import Clustered
-from dbfleet_lab.haproxy import STATISTICS, Balancing, HAProxy
+from dbfleet_lab.haproxy import BESIDE_RPM, STATISTICS, Balancing, HAProxy
 from dbfleet_lab.node import Node
 from dbfleet_lab.product import Fleet, FleetSpec, side_by_side
 from dbfleet_lab.shell import LabError
@@ -26,12 +27,15 @@ class Cloudant(Clustered):
     name = erlang_user = "cloudant"
     versions = tuple(cloudant_packages.RELEASES)
     default = "1.0.0.5"
-    images = ("cluster",)
+    images = ("cluster", "rhel8")
 
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)
         if spec.balancers and len(set(spec.clusters)) > 1:
             raise LabError("a load balancer of Cloudant Local serves one cluster; bring up a fleet for each")
+
+    def nodes(self, spec: FleetSpec) -> list[Node]:
+        return [_with_cast_dependencies(node) for node in super().nodes(spec)]
 
     @property
     def balancers(self) -> HAProxy:
@@ -51,6 +55,9 @@ class Cloudant(Clustered):
 class CloudantBalancer(HAProxy):
     """Balancers that CAST configures."""
 
+    def nodes(self, spec: FleetSpec) -> list[Node]:
+        return [_with_cast_dependencies(node) for node in super().nodes(spec)]
+
     def configure(self, fleet: Fleet, node: Node) -> None:
         user, password = STATISTICS
         nodes = [{"hostname": found.hostname, "ipaddress": found.address} for found in fleet.of(self.database)]
@@ -61,12 +68,21 @@ class CloudantBalancer(HAProxy):
         node.run(fleet.podman, "cast", "system", "install", "-lb", "-c", LBNODE)
 
 
+def _with_cast_dependencies(node: Node) -> Node:
+    """Add to an rpm node what the image `cluster` has already."""
+    return (
+        replace(node, needs=(*BESIDE_RPM, "python3-yaml", "runit", "runit-run"))
+        if node.kind.packages == "rpm"
+        else node
+    )
+
+
 def _install_further(fleet: Fleet, exported: str, node: Node) -> None:
     fleet.podman.write(node.container, DBNODE, exported)
     node.run(fleet.podman, "cast", "system", "install", "-c", DBNODE, "-db")
 
 
 def _run_installer(fleet: Fleet, node: Node) -> None:
-    installer = node.put(fleet.podman, packages.find(fleet.cache, "cloudant", fleet.spec.version))
+    installer = node.put(fleet.podman, packages.find(fleet.cache, "cloudant", fleet.spec.version, node.kind.packages))
     node.run(fleet.podman, installer, "--", "-s")
     node.run(fleet.podman, "rm", installer)

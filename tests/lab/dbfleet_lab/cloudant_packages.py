@@ -15,12 +15,12 @@ from functools import partial
 from pathlib import Path
 from string import Template
 
-from dbfleet_lab import deb
+from dbfleet_lab import deb, rpm
 from dbfleet_lab.cache import LAB_DIR, Cache, digest
-from dbfleet_lab.couch_packages import SIMULATOR, simulator
 from dbfleet_lab.deb import Deb, copy, write
 
 CLOUDANT = LAB_DIR / "cloudant"
+SIMULATOR = LAB_DIR / "couchdb/couchdb_sim"
 HOME = "opt/cloudant"
 ERTS = "5.10"
 # Where the installer's own text ends; its last command before that is an exit.
@@ -53,30 +53,34 @@ RELEASES = {
 def sources() -> str:
     """A short name for all that the installers are made of."""
     recipes = [path for path in CLOUDANT.rglob("*") if path.is_file() and path.suffix != ".pyc"]
-    return digest([*recipes, *simulator(), Path(__file__), Path(deb.__file__)])
+    return digest([*recipes, *SIMULATOR.glob("*.py"), Path(__file__), Path(deb.__file__), Path(rpm.__file__)])
 
 
-def file_name(version: str) -> str:
-    return f"cloudant-{RELEASES[version].package_version}-debian12-x86_64.bin"
+def file_name(version: str, system: str = "debian12") -> str:
+    return f"cloudant-{RELEASES[version].package_version}-{system}-x86_64.bin"
 
 
-def fill(_cache: Cache, packages: Path) -> None:
-    """Make the installers of all releases."""
+def fill(_cache: Cache, packages: Path, system: str = "debian12") -> None:
+    """Build the installers of all versions for debian12 or el8."""
     for release in RELEASES.values():
         with tempfile.TemporaryDirectory(dir=packages) as scratch:
-            _fill_archive(release, Path(scratch))
-            installer = packages / file_name(release.version)
+            _fill_archive(release, Path(scratch), system)
+            installer = packages / file_name(release.version, system)
             installer.write_bytes((CLOUDANT / "installer/self-extract").read_bytes() + MARK + _archive(Path(scratch)))
             installer.chmod(0o755)
 
 
-def _fill_archive(release: Release, folder: Path) -> None:
+def _fill_archive(release: Release, folder: Path, system: str) -> None:
     for program in ("install", "uninstall.bin"):
         copy(CLOUDANT / "installer" / program, folder / program, 0o755)
     write(folder / "version.txt", f"{release.version}\n")
     (folder / "repo").mkdir()
     for package in _debs(release):
-        package.pack(folder / "repo")
+        if system == "el8":
+            scripts = {"post": Path("postinst"), "postun": Path("postrm")} if package.name == "cloudant-dbnode" else {}
+            rpm.Rpm(package.file.with_suffix(".rpm"), package, scripts).pack(folder / "repo")
+        else:
+            package.pack(folder / "repo")
 
 
 def _debs(release: Release) -> list[Deb]:
@@ -87,7 +91,7 @@ def _debs(release: Release) -> list[Deb]:
     }
     depends = {
         "cast": "python3, python3-yaml",
-        "dbnode": "adduser, cloudant-cast, runit",
+        "dbnode": "cloudant-cast, runit",
         "lbnode": "cloudant-cast, haproxy",
     }
     version = release.package_version
@@ -110,7 +114,7 @@ def _fill_cast(tree: Path) -> None:
         copy(module, tree / HOME / "cast" / module.name)
     for sample in ("dbnode.yaml", "lbnode.yaml"):
         copy(CLOUDANT / "samples" / sample, tree / HOME / "cast/samples" / sample)
-    for module in simulator():
+    for module in SIMULATOR.glob("*.py"):
         copy(module, tree / HOME / "lib" / module.relative_to(SIMULATOR.parent))
     copy(CLOUDANT / "installer/cast.sh", tree / HOME / "bin/cast", 0o755)
     (tree / "usr/bin").mkdir(parents=True)

@@ -50,7 +50,23 @@ def _download(scratch: Path, target: Path) -> None:
         prefix = scratch / version
         run([python, "-c", INSTALL, f"couchdb =={version} {build}", str(prefix)])
         shutil.copytree(prefix / "lib/couchdb", target / version / "couchdb", ignore=shutil.ignore_patterns(*UNUSED))
+        for module in (target / version).rglob("*.beam"):
+            module.write_bytes(_without_debug_info(module.read_bytes()))
         (target / version / "lib").mkdir()
         for pattern in LIBRARIES:
             (library,) = (prefix / "lib").glob(pattern)
             shutil.copy(library, target / version / "lib")
+
+
+def _without_debug_info(module: bytes) -> bytes:
+    """Drop the debug chunk of a BEAM file. It is most of a package's size, and so of the time to install it."""
+    if not module.startswith(b"FOR1"):
+        return module
+    body, start = b"BEAM", 12
+    while start < len(module):
+        size = int.from_bytes(module[start + 4 : start + 8], "big")
+        end = start + 8 + size + -size % 4
+        if module[start : start + 4] != b"Dbgi":
+            body += module[start:end]
+        start = end
+    return b"FOR1" + len(body).to_bytes(4, "big") + body

@@ -4,7 +4,7 @@
 """The data that every cluster of the lab holds: small, but with what a careless comparison gets wrong.
 
 Names of databases and documents with slashes, plus signs, blanks and letters beyond ASCII; documents of several
-revisions, deleted ones, one in conflict; a database of its own security object, and an empty one.
+revisions, deleted ones, one in conflict; a database of its own security object, an empty one, a view and a Mango index.
 """
 
 from __future__ import annotations
@@ -52,6 +52,7 @@ CONFLICT = (
     {"_id": "in conflict", "_rev": "1-967a00dff5e02add41819138abb3284d", "side": "east"},
     {"_id": "in conflict", "_rev": "1-2f1a6a2e5c3a1c3f3c6f0d1b8a9e7d54", "side": "west"},
 )
+VIEWS = {"by_note": {"map": "function (doc) { emit(doc.note, doc.number); }", "reduce": "_count"}}
 
 
 def load(couch: Couch) -> int:
@@ -64,6 +65,10 @@ def load(couch: Couch) -> int:
         for start in range(0, len(documents), BATCH):
             _write(couch, database.name, documents[start : start + BATCH])
     couch.post(DATABASES[0].name, "_bulk_docs", body={"new_edits": False, "docs": CONFLICT})
+    # The Cloudant Local simulator has no indexes.
+    if "Apache" in couch.get()["vendor"]["name"]:
+        couch.post("accounts", "_bulk_docs", body={"docs": [{"_id": "_design/reports", "views": VIEWS}]})
+        couch.post("accounts", "_index", body={"ddoc": "mango", "name": "by_number", "index": {"fields": ["number"]}})
     return sum(database.count for database in DATABASES) + 1
 
 

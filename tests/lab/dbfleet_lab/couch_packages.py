@@ -1,59 +1,51 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""CouchDB's packages, laid out as the project's: the releases, and some that look like one and are traps."""
+"""Wrap real CouchDB builds as deb and rpm packages with Apache's layout, plus deliberately faulty variants."""
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from dbfleet_lab import deb, rpm
-from dbfleet_lab.cache import LAB_DIR, Cache, digest
+from dbfleet_lab import couch_binaries, deb, rpm
+from dbfleet_lab.cache import Cache, digest
+from dbfleet_lab.couch_binaries import NEW, OLD
 from dbfleet_lab.deb import RECIPES, Deb, copy, write
+from dbfleet_lab.loopback_couchdb import LOW_CPU
 from dbfleet_lab.rpm import Rpm
 
 COUCHDB = RECIPES / "couchdb"
 RPM_SCRIPTS = {name: COUCHDB / "rpm" / name for name in ("pre", "post", "preun", "postun")}
-SIMULATOR = LAB_DIR / "couchdb/couchdb_sim"
 HOME = "opt/couchdb"
-# Releases, with the version of the Erlang runtime that the project's package of each brings.
-RELEASES = {"3.3.3": "12.3", "3.4.3": "13.2"}
-DEPENDS = "adduser, init-system-helpers, procps, python3"
+# Apache's packages get ICU and SpiderMonkey from the distribution. The lab mounts the matching builds here.
+LIBRARIES = "/usr/local/lib/couchdb"
+RELEASES = (OLD, NEW)
+DEPENDS = "adduser, init-system-helpers, procps"
 
 
 @dataclass(frozen=True)
 class Variant:
-    """What one package has of its own: the release its server says it is, and recipes other than the usual."""
+    """One package: its version, the version of the server in it, and extra scripts by their path in the package."""
 
     version: str
-    says: str
-    folder: str = "."
-    remark: str = ""
-    recipes: Mapping[str, str] = field(default_factory=dict)
-    """Recipes for files of the package, in place of those for all."""
+    server: str
+    directory: str = "."
+    scripts: Mapping[str, str] = field(default_factory=dict)
 
 
 VARIANTS = (
-    *(Variant(version, says=version) for version in RELEASES),
-    Variant("3.4.3", "3.4.3", "bad", ", which fails to start on purpose", {f"{HOME}/bin/couchdb": "couchdb-bad"}),
-    Variant("3.4.3", "3.3.3", "same", ", whose server is the old one on purpose"),
-    Variant("3.4.3", "3.4.3", "noconf", ", which replaces local.ini on purpose", {"DEBIAN/preinst": "preinst-noconf"}),
-    Variant("3.4.3", "3.4.3", "cookie", ", which changes the cookie on purpose", {"DEBIAN/preinst": "preinst-cookie"}),
-    Variant("3.4.3", "3.4.3", "name", ", which changes the node's name on purpose", {"DEBIAN/preinst": "preinst-name"}),
+    *(Variant(version, version) for version in RELEASES),
+    Variant(NEW, NEW, "bad", {f"{HOME}/bin/couchdb": "couchdb-bad"}),
+    Variant(NEW, OLD, "same"),
+    *(Variant(NEW, NEW, fault, {"DEBIAN/preinst": f"preinst-{fault}"}) for fault in ("noconf", "cookie", "name")),
 )
-PROGRAMS = {
-    f"{HOME}/bin/couchdb": "couchdb",
-    f"{HOME}/bin/weatherreport": "weatherreport",
-    "DEBIAN/postinst": "postinst",
-    "DEBIAN/prerm": "prerm",
-    "DEBIAN/postrm": "postrm",
-}
+SCRIPTS = {f"DEBIAN/{name}": name for name in ("postinst", "prerm", "postrm")}
 FILES = {
-    f"{HOME}/etc/default.ini": "default.ini",
-    f"{HOME}/etc/local.ini": "local.ini",
+    f"{HOME}/etc/default.d/10-filelog.ini": "10-filelog.ini",
     "lib/systemd/system/couchdb.service": "couchdb.service",
 }
 CONFFILES = (f"{HOME}/etc/local.ini", f"{HOME}/etc/vm.args")
@@ -61,65 +53,56 @@ LINKS = {f"{HOME}/data": "/var/lib/couchdb", f"{HOME}/var/log": "/var/log/couchd
 
 
 def sources() -> str:
-    """A short name for all that the packages are made of."""
-    return digest([COUCHDB, *simulator(), Path(__file__), Path(deb.__file__), Path(rpm.__file__)])
+    """Return a digest of everything that the packages are built from."""
+    return digest([COUCHDB, *map(Path, (__file__, couch_binaries.__file__, deb.__file__, rpm.__file__))], LOW_CPU)
+
+
+def volumes(cache: Cache) -> list[str]:
+    """Return the container volumes with the shared libraries that the packages need."""
+    return [f"{couch_binaries.fetch(cache, version)}/lib:{LIBRARIES}/{version}:ro" for version in RELEASES]
 
 
 def file_name(version: str) -> str:
-    """The name of a package's file, as people keep it: the project's own has the suite of Debian in it."""
     return f"couchdb_{version}_amd64.deb"
 
 
-def fill(_cache: Cache, packages: Path) -> None:
-    """Pack them all."""
-    for variant in VARIANTS:
-        text = f"A simulator of CouchDB {variant.version} for the dbfleet lab{variant.remark}"
-        file = Path(variant.folder, file_name(variant.version))
-        contents = partial(_fill, variant)
-        Deb(file, "couchdb", f"{variant.version}~bookworm", text, contents, depends=DEPENDS).pack(packages)
-
-
 def rpm_name(version: str) -> str:
-    """The name of an rpm package's file."""
     return f"couchdb-{version}-1.el8.x86_64.rpm"
 
 
-def fill_rpms(_cache: Cache, packages: Path) -> None:
-    """Pack the releases for nodes of Red Hat's kind."""
-    for variant in VARIANTS[: len(RELEASES)]:
-        text = f"A simulator of CouchDB {variant.version} for the dbfleet lab"
-        content = Deb(Path(), "couchdb", f"{variant.version}-1.el8", text, partial(_fill_rpm, variant))
-        Rpm(Path(rpm_name(variant.version)), content, RPM_SCRIPTS).pack(packages)
+def fill(cache: Cache, packages: Path) -> None:
+    """Build every variant as a deb package."""
+    for variant in VARIANTS:
+        file = Path(variant.directory, file_name(variant.version))
+        text, contents = f"Apache CouchDB for the dbfleet lab ({file})", partial(_fill, cache, variant)
+        Deb(file, "couchdb", f"{variant.version}~bookworm", text, contents, depends=DEPENDS).pack(packages)
 
 
-def _fill_rpm(variant: Variant, tree: Path) -> None:
-    _fill(variant, tree)
+def fill_rpms(cache: Cache, packages: Path) -> None:
+    """Build both versions as rpm packages."""
+    for version in RELEASES:
+        contents = partial(_fill_rpm, cache, Variant(version, version))
+        package = Deb(Path(), "couchdb", f"{version}-1.el8", "Apache CouchDB for the dbfleet lab", contents)
+        Rpm(Path(rpm_name(version)), package, RPM_SCRIPTS).pack(packages)
+
+
+def _fill_rpm(cache: Cache, variant: Variant, tree: Path) -> None:
+    _fill(cache, variant, tree)
     (tree / "usr").mkdir()
     (tree / "lib").rename(tree / "usr/lib")
 
 
-def _fill(variant: Variant, tree: Path) -> None:
-    for target, recipe in {**PROGRAMS, **variant.recipes}.items():
+def _fill(cache: Cache, variant: Variant, tree: Path) -> None:
+    shutil.copytree(couch_binaries.fetch(cache, variant.server) / "couchdb", tree / HOME)
+    launcher = tree / HOME / "bin/couchdb"
+    environment = f'export LD_LIBRARY_PATH={LIBRARIES}/{variant.server} ERL_FLAGS="{LOW_CPU} $ERL_FLAGS"'
+    write(launcher, launcher.read_text(encoding="utf-8").replace("\nexec ", f"\n{environment}\nexec "), 0o755)
+    for target, recipe in {**SCRIPTS, **variant.scripts}.items():
         copy(COUCHDB / recipe, tree / target, 0o755)
     for target, recipe in FILES.items():
         copy(COUCHDB / recipe, tree / target)
-    copy(COUCHDB / f"vm.args-{variant.version}", tree / HOME / "etc/vm.args")
-    for module in simulator():
-        copy(module, tree / HOME / "lib" / module.relative_to(SIMULATOR.parent))
-    write(tree / HOME / "releases/start_erl.data", f"{RELEASES[variant.says]} {variant.says}\n")
     write(tree / "DEBIAN/conffiles", "".join(f"/{file}\n" for file in CONFFILES))
-    _fill_folders(tree)
-
-
-def _fill_folders(tree: Path) -> None:
-    for folder in ("default.d", "local.d"):
-        (tree / HOME / "etc" / folder).mkdir()
-    for target, place in LINKS.items():
-        (tree / place.lstrip("/")).mkdir(parents=True)
-        (tree / target).parent.mkdir(parents=True, exist_ok=True)
-        (tree / target).symlink_to(place)
-
-
-def simulator() -> list[Path]:
-    """Its modules, without what Python and tests leave beside them."""
-    return sorted(SIMULATOR.rglob("*.py"))
+    for link, directory in LINKS.items():
+        (tree / directory.lstrip("/")).mkdir(parents=True)
+        (tree / link).parent.mkdir(parents=True, exist_ok=True)
+        (tree / link).symlink_to(directory)

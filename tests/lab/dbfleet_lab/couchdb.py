@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 import secrets
 from collections.abc import Sequence
@@ -16,6 +15,7 @@ from dbfleet_lab import couch_fixture, couch_packages, packages
 from dbfleet_lab.clustered import Clustered, client
 from dbfleet_lab.couch import PORT
 from dbfleet_lab.haproxy import Balancing, HAProxy
+from dbfleet_lab.loopback_couchdb import password_hash
 from dbfleet_lab.node import Node
 from dbfleet_lab.product import Fleet, side_by_side
 from dbfleet_lab.shell import run, wait_until
@@ -49,12 +49,17 @@ secret = {secret}
 
 [cluster]
 q = 2
-n = 3
+n = {replicas}
+
+[replicator]
+cluster_start_period = 0
+cluster_quiet_period = 1
+startup_jitter = 300
 
 [admins]
 {admin} = {password}
 """
-# What the project's package asks, and the lab's own does not; what it does not ask it finds in the files.
+# debconf answers for Apache's own package. The lab's package has no questions.
 ANSWERS = """\
 couchdb couchdb/mode select {kind}
 couchdb couchdb/nodename string {name}
@@ -63,12 +68,12 @@ couchdb couchdb/bindaddress string 0.0.0.0
 
 
 class CouchDB(Clustered):
-    """Clusters of the simulator, in packages like the project's."""
+    """Clusters of real CouchDB."""
 
     name = erlang_user = "couchdb"
     images = ("debian12", "rhel8")
-    versions = tuple(couch_packages.RELEASES)
-    default = "3.3.3"
+    versions = couch_packages.RELEASES
+    default = versions[0]
 
     @property
     def balancers(self) -> HAProxy:
@@ -76,7 +81,7 @@ class CouchDB(Clustered):
 
     def make(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
         install = self._install_rpm if nodes[0].kind.packages == "rpm" else self._install
-        side_by_side(partial(install, fleet, _Identity()), nodes)
+        side_by_side(partial(install, fleet, _Identity(min(len(nodes), 3))), nodes)
         for node in nodes[1:]:
             client(nodes[0]).put("_node", "_local", "_nodes", self.erlang_name(node))
 
@@ -105,15 +110,17 @@ class CouchDB(Clustered):
         wait_until(f"couchdb on {node.name} answers", lambda: bool(client(node).version()))
 
     def _vm_args(self, packaged: str, node: Node, identity: _Identity) -> str:
-        """The packaged file, changed as a person with an editor does it."""
+        """Return the packaged vm.args with the node's name and cookie, listening on the lab's network."""
         named = re.sub("^-name .*$", f"-name {self.erlang_name(node)}", packaged, flags=re.MULTILINE)
+        named = named.replace("inet_dist_use_interface {127,0,0,1}", "inet_dist_use_interface {0,0,0,0}")
         return re.sub("^(# )?-setcookie.*$", f"-setcookie {identity.cookie}", named, flags=re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class _Identity:
-    """What all nodes of a cluster must have in common, so that they are one and a session holds on each."""
+    """The settings that all nodes of a cluster must share."""
 
+    replicas: int
     cookie: str = field(default_factory=partial(secrets.token_hex, 16))
     uuid: str = field(default_factory=partial(secrets.token_hex, 16))
     secret: str = field(default_factory=partial(secrets.token_hex, 16))
@@ -121,10 +128,10 @@ class _Identity:
 
     def local_ini(self) -> str:
         user, password = couch_fixture.ADMIN
-        return LOCAL_INI.format(uuid=self.uuid, secret=self.secret, admin=user, password=self._hash(password))
-
-    def _hash(self, password: str) -> str:
-        """A password as a server keeps it."""
-        rounds = 10
-        digest = hashlib.pbkdf2_hmac("sha1", password.encode(), self.salt.encode(), rounds, 20)
-        return f"-pbkdf2-{digest.hex()},{self.salt},{rounds}"
+        return LOCAL_INI.format(
+            uuid=self.uuid,
+            secret=self.secret,
+            admin=user,
+            password=password_hash(password, self.salt),
+            replicas=self.replicas,
+        )

@@ -79,7 +79,11 @@ class Fleets:
     def _boot(self, spec: FleetSpec, products: Sequence[Product], folder: Path) -> Fleet:
         """Start the nodes of all products, which then know each other by name."""
         key = keys.ssh_key(self.cache).with_suffix(".pub")
-        wanted = [node for product in products for node in product.nodes(spec)]
+        wanted = [
+            replace(node, needs=node.needs + spec.extra_packages)
+            for product in products
+            for node in product.nodes(spec)
+        ]
         if spec.net_admin:
             wanted = [replace(node, capabilities=(*node.capabilities, "NET_ADMIN")) for node in wanted]
         nodes = side_by_side(lambda node: node.boot(self.podman, key, spec.keep_bytecode), wanted)

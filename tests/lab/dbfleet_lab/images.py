@@ -21,6 +21,11 @@ SYSTEM_PATH = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
 EQUIP = """\
 export DEBIAN_FRONTEND=noninteractive
 apt-get update && apt-get satisfy --yes --no-install-recommends "$@" && rm -rf /var/lib/apt/lists/* && apt-get clean"""
+# Red Hat hosts have none of these. start-stop-daemon stays, because the init scripts in the images need it.
+REMOVE_DEBIAN_TOOLS = """\
+cd /usr/bin && rm -f apt apt-* dpkg* debconf* deb-systemd-* ucf* &&
+cd /usr/sbin && rm -f dpkg* update-rc.d invoke-rc.d policy-rc.d adduser addgroup deluser delgroup &&
+rm -rf /etc/apt /etc/dpkg /etc/debconf.conf /var/lib/apt /var/lib/dpkg /var/lib/ucf /var/cache/apt /var/cache/debconf"""
 
 
 @dataclass(frozen=True)
@@ -58,14 +63,20 @@ class Image:
         return self.tag
 
     def equipped(self, podman: Podman, dependencies: Sequence[str]) -> str:
-        """The tag of the image with packages that genuine ones depend on; apt gets them once, with the network of this machine."""
-        if not dependencies:
+        """Return the tag that nodes run: the image plus these Debian packages and, on rpm images, minus Debian's tools."""
+        steps = [EQUIP] if dependencies else []
+        if self.packages == "rpm":
+            steps.append(REMOVE_DEBIAN_TOOLS)
+        if not steps:
             return self.tag
-        tag, builder = f"{self.tag}-{digest([], *dependencies)}", f"dbfleet-lab-equip-{self.name}"
+        script, network = " && ".join(steps), "host" if dependencies else "none"
+        tag, builder = f"{self.tag}-{digest([], script, *dependencies)}", f"dbfleet-lab-equip-{self.name}"
         with podman.cache.lock(f"equip-{self.name}"):
             if podman.run("image", "exists", tag, check=False).returncode:
                 podman.remove([builder])
-                podman.run("run", "--name", builder, "--network=host", self.tag, "sh", "-c", EQUIP, "sh", *dependencies)
+                podman.run(
+                    "run", "--name", builder, f"--network={network}", self.tag, "sh", "-c", script, "sh", *dependencies
+                )
                 podman.run("commit", "--quiet", builder, tag)
                 podman.remove([builder])
         return tag

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from dbfleet_lab import genuine
+from dbfleet_lab import couch_packages, genuine
 from dbfleet_lab.images import IMAGES, Image
 from dbfleet_lab.podman import LABEL, NETWORK, Podman
 from dbfleet_lab.shell import PATIENCE, LabError
@@ -88,12 +88,13 @@ class Node:
         labels.update(product=self.product, domain=self.domain)
         image = self.kind.equipped(podman, [*genuine.dependencies(self.product), *self.needs])
         shared = self.kind.bytecode(podman.cache) if keep_bytecode else []
+        libraries = couch_packages.volumes(podman.cache) if self.product == "couchdb" else []
         podman.run(
             # With --rm, podman mounts the file system so that nothing in the node waits for this machine's disk.
             *["run", "--detach", "--rm", "--name", self.container, "--hostname", self.hostname, "--network", NETWORK],
             *["--label", f"{LABEL}=1", *(f"--label={LABEL}.{key}={value}" for key, value in labels.items())],
             *(f"--cap-add={capability}" for capability in self.capabilities),
-            *(f"--volume={volume}" for volume in shared),
+            *(f"--volume={volume}" for volume in shared + libraries),
             *[f"--systemd={'always' if self.kind.systemd else 'false'}", image, "/sbin/init"],
         )
         if shared:

@@ -88,6 +88,13 @@ SHELVES = (
     Shelf("couchdb", couch_packages.sources, couch_packages.fill, couch_packages.file_name),
     Shelf("couchdb-rpm", couch_packages.sources, couch_packages.fill_rpms, couch_packages.rpm_name, is_rare=True),
     Shelf("cloudant", cloudant_packages.sources, cloudant_packages.fill, cloudant_packages.file_name),
+    Shelf(
+        "cloudant-rpm",
+        cloudant_packages.sources,
+        partial(cloudant_packages.fill, system="el8"),
+        partial(cloudant_packages.file_name, system="el8"),
+        is_rare=True,
+    ),
     Shelf("haproxy", haproxy_packages.sources, haproxy_packages.fill, haproxy_packages.file_name),
     Shelf("haproxy-rpm", haproxy_packages.sources, haproxy_packages.fill_rpms, haproxy_packages.rpm_name, is_rare=True),
 )

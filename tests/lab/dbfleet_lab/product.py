@@ -41,6 +41,8 @@ class FleetSpec:
     """The size of production data."""
     indexes: tuple[str, ...] = ()
     """InfluxDB index types, assigned to the nodes in rotation."""
+    extra_packages: tuple[str, ...] = ()
+    """Debian packages to add to the image of every node."""
 
     @property
     def images(self) -> list[str]:

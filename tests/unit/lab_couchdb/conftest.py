@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters of the lab's stand-in for CouchDB."""
+"""Simulated Cloudant Local clusters. Tests against real CouchDB are in tests/engine/couchdb."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "lab/couchdb"))
 
 from couchdb_sim.cluster import Cluster
 
-from ansible_collections.dbfleet.upgrade.tests.unit.lab_couchdb.clusters import NEVER
-
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
@@ -28,7 +26,7 @@ def cluster() -> Iterator[Cluster]:
 
 @pytest.fixture
 def slow_cluster() -> Iterator[Cluster]:
-    """The same, but a node that comes back is not noticed to be behind."""
-    with Cluster(settings=NEVER) as started:
+    """The same, but a restarted node never catches up."""
+    with Cluster({"sim": {"sync_delay": "600"}}) as started:
         started.members[0].put("/db?q=2&n=3")
         yield started

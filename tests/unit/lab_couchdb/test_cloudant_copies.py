@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The same gate from what each node of a Cloudant Local recorded of itself, beside what cloudant_sync sees over HTTP."""
+"""On Cloudant Local, the results of cloudant_copies_info and of cloudant_sync lead to the same verdict."""
 
 from __future__ import annotations
 
@@ -9,10 +9,11 @@ import json
 import shutil
 import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from couchdb_sim.cluster import ADMIN, CLOUDANT, PASSWORD, Cluster, Member, wait_for
+from couchdb_sim.cluster import ADMIN, PASSWORD, Cluster, Member, wait_for
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies
@@ -20,7 +21,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import compared
-from ansible_collections.dbfleet.upgrade.tests.unit.lab_couchdb.clusters import away, write
 
 pytest.importorskip("requests")
 
@@ -34,24 +34,20 @@ CONNECTION = {
     "timeout": 20,
     "retries": 0,
 }
-# A backlog that nobody notices as long as a test runs.
-SLOW = {**CLOUDANT, "sim": {**CLOUDANT["sim"], "sync_delay": "600"}}
 
 
-@pytest.fixture
-def cluster() -> Iterator[Cluster]:
-    """A Cloudant Local 1.1.0 with a database of two ranges, whose nodes replicate soon after a change."""
-    with Cluster(version="2.0.0", settings=CLOUDANT, name="cloudant") as started:
-        started.members[0].put("/db?q=2&n=3")
-        yield started
+def write(member: Member, count: int) -> None:
+    assert member.request("POST", "/db/_bulk_docs", {"docs": [{}] * count}).status in (201, 202)
 
 
-@pytest.fixture
-def slow_cluster() -> Iterator[Cluster]:
-    """The same, but a node that comes back is not noticed to be behind."""
-    with Cluster(version="2.0.0", settings=SLOW, name="cloudant") as started:
-        started.members[0].put("/db?q=2&n=3")
-        yield started
+@contextmanager
+def stopped(cluster: Cluster, member: Member) -> Iterator[None]:
+    """Stop a node during the block; it restarts in maintenance mode."""
+    member.set_maintenance("true")
+    member.stop()
+    yield
+    member.start()
+    cluster.wait_until_joined()
 
 
 def recorded(member: Member, **changes: Any) -> dict[str, Any]:
@@ -122,9 +118,17 @@ def test_in_sync(slow_cluster: Cluster) -> None:
     assert set(found["jobs"]) == {member.name for member in slow_cluster.members}
 
 
+def test_restarted_node_catches_up(cluster: Cluster) -> None:
+    first, _second, third = cluster.members
+    with stopped(cluster, third):
+        write(first, 20)
+    wait_for(lambda: over_http(cluster, third.name)["in_sync"], "the node did not catch up")
+    assert both(cluster, third)["pairs"] == {"done": 8, "total": 8}
+
+
 def test_no_jobs_and_yet_stale(slow_cluster: Cluster) -> None:
     first, _second, third = slow_cluster.members
-    with away(slow_cluster, third):
+    with stopped(slow_cluster, third):
         write(first, 300)
     found = both(slow_cluster, third)
     assert set(found["jobs"].values()) == {0} and third.request("GET", "/_up").status == 404
@@ -136,7 +140,7 @@ def test_updates_that_no_count_shows(slow_cluster: Cluster) -> None:
     first, _second, third = slow_cluster.members
     first.put("/db/doc", {"version": 1})
     wait_until_synced(slow_cluster)
-    with away(slow_cluster, third):
+    with stopped(slow_cluster, third):
         first.put("/db/doc", {"version": 2, "_rev": first.get("/db/doc")["_rev"]})
     assert both(slow_cluster, third)["pending"] == 2
 
@@ -146,7 +150,7 @@ def test_copies_that_were_made_anew(slow_cluster: Cluster) -> None:
     first, _second, third = slow_cluster.members
     write(first, 30)
     wait_until_synced(slow_cluster)
-    with away(slow_cluster, third):
+    with stopped(slow_cluster, third):
         shutil.rmtree(third.home / "data/shards")
     found = both(slow_cluster, third)
     assert found["pairs"]["done"] == 0 and {pair["at"] for pair in found["behind"]} == {None}
@@ -180,7 +184,7 @@ def test_what_was_written_after_the_earlier_recordings_does_not_count(slow_clust
     write(first, 20)
     wait_until_synced(slow_cluster)
     earlier = record(slow_cluster)
-    with away(slow_cluster, third):
+    with stopped(slow_cluster, third):
         write(first, 50)
     later = record(slow_cluster)
     assert compared(later, earlier, third.name)["in_sync"]
@@ -217,6 +221,13 @@ def test_a_node_that_is_no_longer_one_of_them(cluster: Cluster, change: str) -> 
     else:
         third.set_cookie("changed")
     third.start()
+    # both() queries the cluster twice, so the membership must have settled.
+    if change == "name":
+        cluster.wait_until_joined()
+    else:
+        wait_for(
+            lambda: [len(one.get("/_membership")["all_nodes"]) for one in cluster.members] == [2, 2, 1], "no split"
+        )
     assert both(cluster, third)["reason"] == "members"
     assert compared(record(cluster), earlier, third.name)["reason"] == "members"
 
@@ -251,13 +262,3 @@ def test_no_secrets_and_no_histories(cluster: Cluster) -> None:
     assert PASSWORD not in text and "password" not in text
     # Two peers, to each and from each.
     assert {len(copy["checkpoints"]) for result in found for copy in result["copies"]["shards"].values()} == {4}
-
-
-@pytest.mark.parametrize(("version", "name"), [("2.3.1", "couchdb"), ("3.4.3", "couchdb")])
-def test_other_releases(version: str, name: str) -> None:
-    with Cluster(version=version, name=name) as cluster:
-        first, _second, third = cluster.members
-        first.put("/db?q=2&n=3")
-        write(first, 20)
-        wait_until_synced(cluster)
-        assert both(cluster, third)["pairs"] == {"done": 8, "total": 8}

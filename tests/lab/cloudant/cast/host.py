@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 EXTRACTED = Path("/root/cloudant")
+HAS_RPM = Path("/etc/redhat-release").exists()
 
 
 class CastError(Exception):
@@ -29,6 +30,8 @@ def version() -> str:
 
 
 def has(package: str) -> bool:
+    if HAS_RPM:
+        return subprocess.run(["rpm", "--quiet", "-q", package], check=False).returncode == 0
     asked = ["dpkg-query", "--show", "--showformat", "${db:Status-Status}", package]
     return subprocess.run(asked, capture_output=True, text=True, check=False).stdout == "installed"
 
@@ -37,11 +40,11 @@ def install(package: str) -> None:
     """Install a package of the installer's; it is refused where it is installed already."""
     if has(package):
         raise CastError(f"{package} is installed already; run cast system uninstall first")
-    found = sorted((EXTRACTED / "repo").glob(f"{package}_*.deb"))
+    found = sorted((EXTRACTED / "repo").glob(f"{package}_*"))
     if not found:
         raise CastError(f"there is no {package} in {EXTRACTED}/repo")
-    run("dpkg", "--install", str(found[0]))
+    run(*(("rpm", "-U") if HAS_RPM else ("dpkg", "--install")), str(found[0]))
 
 
 def remove(package: str) -> None:
-    run("dpkg", "--purge", package)
+    run(*(("rpm", "-e") if HAS_RPM else ("dpkg", "--purge")), package)

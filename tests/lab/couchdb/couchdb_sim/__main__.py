@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a node in the foreground: python3 -m couchdb_sim --home /opt/couchdb"""
+"""Run a node in the foreground: python3 -m couchdb_sim --home /opt/cloudant"""
 
 from __future__ import annotations
 
@@ -25,9 +25,7 @@ def run(home: Path) -> None:
         epmd.ensure_running(epmd_port)
         epmd.register(epmd_port, node.name, node.vm_args.dist_port)
     node.start()
-    servers = [_clustered(node)]
-    if not node.release.since(3):
-        servers.append(_node_local(node))
+    servers = [_clustered(node), _node_local(node)]
     for server in servers:
         threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.5}, daemon=True).start()
     node.log("Apache CouchDB has started (a stand-in of the lab). Time to relax.")
@@ -38,7 +36,7 @@ def run(home: Path) -> None:
 
 
 def _clustered(node: Node) -> Server:
-    return Server(_address(node, "chttpd", "5984"), node.release.server_header, Chttpd(node).respond)
+    return Server(_address(node, "chttpd", "5984"), f"CouchDB/{node.version}", Chttpd(node).respond)
 
 
 def _node_local(node: Node) -> Server:
@@ -48,7 +46,7 @@ def _node_local(node: Node) -> Server:
         status, body = backdoor.respond(node, request.method, request.parts, request.query, request.body.decode())
         return Response(body, status)
 
-    return Server(_address(node, "httpd", "5986"), node.release.server_header, respond)
+    return Server(_address(node, "httpd", "5986"), f"CouchDB/{node.version}", respond)
 
 
 def _address(node: Node, section: str, port: str) -> tuple[str, int]:

@@ -12,15 +12,13 @@ import hmac
 import re
 import secrets
 import time
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from couchdb_sim.errors import CouchError, unauthorized
 from couchdb_sim.ini import Config
-from couchdb_sim.release import Release
 
 COOKIE = "AuthSession"
-# Since 3.4 the hash names its function; older releases take such a hash for a password in plain text.
-HASH = re.compile(r"-pbkdf2(?::(?P<prf>sha\d*))?-(?P<key>[0-9a-f]+),(?P<salt>[0-9a-f]+),(?P<rounds>\d+)")
+HASH = re.compile(r"-pbkdf2-(?P<key>[0-9a-f]+),(?P<salt>[0-9a-f]+),(?P<rounds>\d+)")
 
 
 @dataclass(frozen=True)
@@ -41,12 +39,7 @@ class Authentication:
     """Knows the administrators of one node."""
 
     config: Config
-    release: Release
-    _verified: dict[tuple[str, str], bytes] = field(default_factory=dict)
-
-    @property
-    def section(self) -> str:
-        return "chttpd_auth" if self.release.since(3) else "couch_httpd_auth"
+    section = "couch_httpd_auth"
 
     def prepare(self) -> None:
         """Replace plain passwords by their hashes, and make a secret for cookies where there is none."""
@@ -58,15 +51,12 @@ class Authentication:
             self.config.set(self.section, "secret", secrets.token_hex(16))
 
     def hash(self, password: str) -> str:
-        prf, rounds = ("sha256", "50000") if self.release.since(3, 4) else ("sha", "10")
-        rounds = self.config.get(self.section, "iterations", rounds)
-        salt = secrets.token_hex(16)
-        key = _derive(password, salt, int(rounds), prf).hex()
-        return f"-pbkdf2{':sha256' if prf == 'sha256' else ''}-{key},{salt},{rounds}"
+        salt, rounds = secrets.token_hex(16), 10
+        return f"-pbkdf2-{_derive(password, salt, rounds).hex()},{salt},{rounds}"
 
     def stored(self, section: str, value: str) -> str:
         """How a setting is kept: passwords of administrators as hashes."""
-        return self.hash(value) if section == "admins" and not self._match(value) else value
+        return self.hash(value) if section == "admins" and not HASH.fullmatch(value) else value
 
     def user(self, authorization: str, cookie: str) -> User:
         """Who a request comes from; wrong credentials are refused, none at all are nobody's."""
@@ -79,13 +69,13 @@ class Authentication:
 
     def party(self) -> User | None:
         """Before 3.0 everybody is an administrator while there is none."""
-        if self.release.since(3) or self.config.section("admins"):
+        if self.config.section("admins"):
             return None
         return User(None, ("_admin",), "party")
 
     def login(self, name: str, password: str, handler: str) -> User:
-        stored = self._match(self.config.get("admins", name))
-        if stored is None or not self._verify(name, stored, password):
+        stored = HASH.fullmatch(self.config.get("admins", name))
+        if stored is None or not _verify(stored, password):
             raise unauthorized("Name or password is incorrect.")
         return User(name, ("_admin",), handler)
 
@@ -112,28 +102,17 @@ class Authentication:
 
     def _sign(self, name: str, content: str) -> bytes:
         """The signature depends on the secret and on the salt: a cookie is good on all nodes that share both."""
-        stored = self._match(self.config.get("admins", name))
+        stored = HASH.fullmatch(self.config.get("admins", name))
         key = self.config.get(self.section, "secret") + (stored["salt"] if stored else secrets.token_hex(16))
         return hmac.new(key.encode(), content.encode(), hashlib.sha256).digest()
 
-    def _match(self, value: str) -> re.Match[str] | None:
-        match = HASH.fullmatch(value)
-        return None if match and match["prf"] and not self.release.since(3, 4) else match
 
-    def _verify(self, name: str, stored: re.Match[str], password: str) -> bool:
-        """Deriving a key takes long on purpose, so what was right once is remembered by a cheap hash."""
-        cheap = hashlib.sha256((stored["salt"] + password).encode()).digest()
-        if self._verified.get((name, stored[0])) == cheap:
-            return True
-        derived = _derive(password, stored["salt"], int(stored["rounds"]), stored["prf"] or "sha")
-        if not hmac.compare_digest(derived.hex(), stored["key"]):
-            return False
-        self._verified[name, stored[0]] = cheap
-        return True
+def _verify(stored: re.Match[str], password: str) -> bool:
+    return hmac.compare_digest(_derive(password, stored["salt"], int(stored["rounds"])).hex(), stored["key"])
 
 
-def _derive(password: str, salt: str, rounds: int, prf: str) -> bytes:
-    return hashlib.pbkdf2_hmac("sha1" if prf == "sha" else prf, password.encode(), salt.encode(), rounds)
+def _derive(password: str, salt: str, rounds: int) -> bytes:
+    return hashlib.pbkdf2_hmac("sha1", password.encode(), salt.encode(), rounds)
 
 
 def _basic(authorization: str) -> tuple[str, str]:

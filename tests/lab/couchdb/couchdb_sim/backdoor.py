@@ -35,7 +35,7 @@ class _Backdoor:
     def answer(self, parts: list[str]) -> tuple[int, Any]:
         name, rest = parts[0], parts[1:]
         if not name:
-            return 200, {"couchdb": "Welcome", "uuid": self._node.uuid, "version": self._node.release.version}
+            return 200, {"couchdb": "Welcome", "uuid": self._node.uuid, "version": self._node.version}
         file = self._node.files.open(name)
         if not rest:
             self._only("GET")

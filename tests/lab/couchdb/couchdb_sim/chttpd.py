@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import dataclasses
-import uuid
 from collections.abc import Callable
 from typing import Any
 from urllib.parse import parse_qs
@@ -17,18 +16,15 @@ from couchdb_sim.errors import (
     MaintenanceMode,
     NodeDown,
     bad_request,
-    conflict,
     in_maintenance,
     not_allowed,
     not_found,
     unauthorized,
 )
 from couchdb_sim.node import Node
-from couchdb_sim.release import APACHE, COMMITS
 from couchdb_sim.server import Request, Response
 
 TIMEOUT = 60
-OPEN = ("", "_up", "_session", "_uuids")
 
 
 class Chttpd:
@@ -36,22 +32,16 @@ class Chttpd:
 
     def __init__(self, node: Node) -> None:
         self._node = node
-        self._read = 0
         self._databases = DatabaseRequests(node)
         self._handlers: dict[str, Callable[[Request], Response]] = {
             "": self._welcome,
             "_up": self._up,
             "_session": self._session,
-            "_uuids": self._uuids,
             "_all_dbs": self._all_dbs,
             "_membership": self._membership,
             "_active_tasks": self._active_tasks,
             "_node": self._node_request,
         }
-        if node.release.since(2, 1):
-            self._handlers["_scheduler"] = self._scheduler
-        if node.release.since(2, 2):
-            self._handlers["_dbs_info"] = self._databases.infos
 
     def respond(self, request: Request) -> Response:
         name = request.parts[0]
@@ -71,7 +61,7 @@ class Chttpd:
             return
         if self._requires_user(name):
             raise unauthorized("Authentication required.")
-        if name in self._handlers and name not in OPEN and (self._node.release.since(3) or name == "_node"):
+        if name == "_node":
             raise unauthorized()
 
     def _requires_user(self, name: str) -> bool:
@@ -81,25 +71,15 @@ class Chttpd:
 
     def _welcome(self, request: Request) -> Response:
         _only(request, "GET")
-        release = self._node.release
-        vendor = self._node.config.section("vendor") or {"name": APACHE}
-        answer: dict[str, Any] = {"couchdb": "Welcome", "version": release.version}
-        if vendor["name"] != APACHE:
-            return Response({**answer, "vendor": vendor, "features": ["geo"]})
-        if release.since(2, 2):
-            answer["git_sha"] = COMMITS.get(release.version, "0000000")
-        if release.since(2, 3):
-            answer["uuid"] = self._node.uuid
-        if release.features:
-            answer["features"] = release.features
-        return Response({**answer, "vendor": vendor})
+        vendor = self._node.config.section("vendor")
+        return Response({"couchdb": "Welcome", "version": self._node.version, "vendor": vendor, "features": ["geo"]})
 
     def _up(self, request: Request) -> Response:
         _only(request, "GET")
         status = {"true": "maintenance_mode", "nolb": "nolb"}.get(self._node.maintenance)
         if status:
             return Response({"status": status}, 404)
-        return Response({"status": "ok", "seeds": {}} if self._node.release.since(2, 3) else {"status": "ok"})
+        return Response({"status": "ok"})
 
     def _session(self, request: Request) -> Response:
         if request.method == "POST":
@@ -123,10 +103,6 @@ class Chttpd:
         answer = {"ok": True, "name": user.name, "roles": list(user.roles)}
         return Response(answer, headers={"Set-Cookie": self._node.auth.cookie(name)})
 
-    def _uuids(self, request: Request) -> Response:
-        _only(request, "GET")
-        return Response({"uuids": [uuid.uuid4().hex for _number in range(request.number("count") or 1)]})
-
     def _all_dbs(self, request: Request) -> Response:
         """The list is a database of this node alone, which in maintenance does not serve it."""
         _only(request, "GET")
@@ -144,44 +120,17 @@ class Chttpd:
         _only(request, "GET")
         return Response([])
 
-    def _scheduler(self, request: Request) -> Response:
-        """Of jobs, and of documents that ask for one."""
-        _only(request, "GET")
-        kind, *name = request.parts[1:] or [""]
-        if kind == "docs" and len(name) == 2:
-            return Response(self._node.replicator.job(name[1]))
-        if kind not in ("docs", "jobs") or len(name) > 1:
-            raise not_found()
-        jobs = self._node.replicator.jobs()
-        return Response({"total_rows": len(jobs), "offset": 0, kind: jobs})
-
     def _node_request(self, request: Request) -> Response:
         if len(request.parts) == 1:
             raise bad_request("Incomplete path to _node request")
         name, rest = request.parts[1], request.parts[2:]
-        if name == "_local" and self._node.release.since(2, 2):
-            if not rest:
-                return Response({"name": self._node.name})
-            name = self._node.name
-        if not rest or rest[0] not in ("_config", "_system", "_versions"):
-            if request.method == "GET" and self._is_busy():
-                raise conflict()
+        if not rest or rest[0] not in ("_config", "_system"):
             status, body = self._call(name, "backdoor", request.method, rest or [""], request.query, _text(request))
             return Response(body, status)
         if rest[0] == "_config":
             return self._config(request, name, rest[1:])
         _only(request, "GET")
-        if rest[0] == "_system":
-            return Response(self._call(name, "system"))
-        return Response(
-            {"erlang": {"version": self._call(name, "erlang_version")}, "javascript_engine": {"name": "none"}}
-        )
-
-    def _is_busy(self) -> bool:
-        """Now and then the plain reading of a shard is answered with 409: at every so many of them."""
-        self._read += 1
-        every = int(self._node.config.get("sim", "busy_every", "0"))
-        return every > 0 and self._read % every == 0
+        return Response(self._call(name, "system"))
 
     def _call(self, name: str, function: str, *arguments: Any) -> Any:
         """Ask one node, which may be this one."""
@@ -221,8 +170,6 @@ class Chttpd:
         value = request.json()
         if isinstance(value, str):
             return value.strip()
-        if self._node.release.since(3, 4):
-            raise bad_request("a JSON string expected")
         raise CouchError(500, "unknown_error", "function_clause", with_reference=True)
 
 

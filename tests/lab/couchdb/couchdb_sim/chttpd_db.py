@@ -9,7 +9,7 @@ import json
 import uuid
 from typing import Any
 
-from couchdb_sim import fabric, replicator, sequences, validation
+from couchdb_sim import fabric, sequences
 from couchdb_sim.documents import Document, Leaf, Update, checked_id, parse_rev
 from couchdb_sim.errors import CouchError, bad_request, not_allowed, not_found, unauthorized
 from couchdb_sim.fabric import Change, Database
@@ -18,8 +18,6 @@ from couchdb_sim.sequences import Position
 from couchdb_sim.server import Request, Response, to_json
 from couchdb_sim.shardmap import is_database_name
 
-# Who may read a database nobody set the security of: from 3.0 on administrators only.
-ADMINS_ONLY = {"members": {"roles": ["_admin"]}, "admins": {"roles": ["_admin"]}}
 LAST_ID = "\U0010ffff"
 NO_LIMIT = 2**31
 ACCESS = "You are not authorized to access this db."
@@ -38,29 +36,9 @@ class DatabaseRequests:
         if not rest and request.method == "DELETE":
             return self._delete(request, name)
         database = Database(self._node, self._node.account + name)
-        security = database.security() or self._default_security()
+        security = database.security() or {}
         self._authorize(request, security)
         return _Requests(self._node, database, security).respond(request, name, rest)
-
-    def infos(self, request: Request) -> Response:
-        """Several databases at once, by POST."""
-        if request.method != "POST":
-            raise not_allowed("POST")
-        names = request.json_object().get("keys")
-        if not isinstance(names, list):
-            raise bad_request("`keys` member must exist.")
-        if len(names) > int(self._node.config.get("chttpd", "max_db_number_for_dbs_info_req", "100")):
-            raise bad_request("too_many_keys")
-        return Response([self._info(name) for name in names])
-
-    def _info(self, name: str) -> dict[str, Any]:
-        try:
-            return {"key": name, "info": database_info(Database(self._node, self._node.account + name), name)}
-        except CouchError as error:
-            return {"key": name, "error": error.error}
-
-    def _default_security(self) -> dict[str, Any]:
-        return ADMINS_ONLY if self._node.release.since(3) else {}
 
     def _authorize(self, request: Request, security: dict[str, Any]) -> None:
         """Only server administrators are known, so that everybody else needs a database that is open to all."""
@@ -79,7 +57,7 @@ class DatabaseRequests:
         if internal in self._node.databases():
             reason = "The database could not be created, the file already exists."
             raise CouchError(412, "file_exists", reason)
-        q = request.number("q") or int(self._node.config.get("cluster", "q", self._node.release.default_shards))
+        q = request.number("q") or int(self._node.config.get("cluster", "q", "8"))
         n = request.number("n") or int(self._node.config.get("cluster", "n", "3"))
         known = fabric.create(self._node, internal, q, n)
         return Response({"ok": True}, 201 if known else 202)
@@ -105,11 +83,7 @@ class _Requests:
             "_all_docs": self._all_docs,
             "_local_docs": self._local_docs,
             "_changes": self._changes,
-            "_revs_diff": self._revs_diff,
-            "_bulk_get": self._bulk_get,
         }
-        if self._node.release.since(2, 3, 1):
-            handlers["_sync_shards"] = self._sync_shards
         if not rest:
             return self._database_request(request, name)
         if rest[0] in handlers:
@@ -144,14 +118,6 @@ class _Requests:
         range_ = self._database.map.range_of("/".join(request.parts[2:]))
         return Response({"range": range_, "nodes": by_range[range_]})
 
-    def _sync_shards(self, request: Request) -> Response:
-        if request.method != "POST":
-            raise not_allowed("POST")
-        if not request.user.is_admin:
-            raise unauthorized()
-        self._database.sync_shards()
-        return Response({"ok": True}, 202)
-
     def _bulk_docs(self, request: Request) -> Response:
         if request.method != "POST":
             raise not_allowed("POST")
@@ -160,42 +126,13 @@ class _Requests:
         if not isinstance(docs, list):
             raise bad_request("POST body must include `docs` parameter.")
         if content.get("new_edits") is False:
-            updates, refused = self._valid([self._replicated(doc) for doc in docs])
+            updates = [self._replicated(doc) for doc in docs]
             outcome = self._database.take(updates, request.number("w"))
-            return Response(refused, 202 if outcome.accepted else 201)
-        updates, refused = self._valid([Update.of_json(doc, doc.get("_id") or uuid.uuid4().hex) for doc in docs])
+            return Response([], 202 if outcome.accepted else 201)
+        updates = [Update.of_json(doc, doc.get("_id") or uuid.uuid4().hex) for doc in docs]
         outcome = self._database.edit(updates, request.number("w"))
         rows = [_bulk_row(updates[index].id, verdict) for index, verdict in enumerate(outcome.verdicts)]
-        return Response(rows + refused, 202 if outcome.accepted else 201)
-
-    def _valid(self, updates: list[Update]) -> tuple[list[Update], list[dict[str, Any]]]:
-        """The updates that the database takes, and a row for each of the others."""
-        forbidden, limit = validation.rules(self._database), self._limit()
-        refusals = [(update, validation.refusal(update, forbidden, limit)) for update in updates]
-        rows = [{"id": update.id, "error": why.error, "reason": why.reason} for update, why in refusals if why]
-        return [update for update, why in refusals if not why], rows
-
-    def _limit(self) -> int:
-        return int(self._node.config.get("couchdb", "max_document_size", "0"))
-
-    def _bulk_get(self, request: Request) -> Response:
-        """Several documents, each in one revision."""
-        if request.method != "POST":
-            raise not_allowed("POST")
-        results = []
-        for wanted in request.json_object()["docs"]:
-            document = self._database.document(wanted["id"])
-            leaf = document.leaf(parse_rev(wanted["rev"])) if document else None
-            found = {"ok": _doc_json(document, leaf, request)} if document and leaf else {"error": not_found().body}
-            results.append({"id": wanted["id"], "docs": [found]})
-        return Response({"results": results})
-
-    def _revs_diff(self, request: Request) -> Response:
-        """Those of the revisions that the database does not know."""
-        if request.method != "POST":
-            raise not_allowed("POST")
-        asked = {doc_id: [parse_rev(rev) for rev in revs] for doc_id, revs in request.json_object().items()}
-        return Response({doc_id: {"missing": revs} for doc_id, revs in self._database.missing(asked).items()})
+        return Response(rows, 202 if outcome.accepted else 201)
 
     def _replicated(self, doc: Any) -> Update:
         update = Update.of_json(doc)
@@ -296,8 +233,6 @@ class _Requests:
 
     def _document(self, request: Request, doc_id: str) -> Response:
         document = self._database.document(doc_id, request.number("r"))
-        if "open_revs" in request.query:
-            return Response(_open_revs(document, request))
         if document is None:
             raise not_found()
         if "rev" in request.query:
@@ -313,9 +248,6 @@ class _Requests:
     def _edit(self, request: Request, update: Update) -> Response:
         if update.id.startswith("_design/") and not request.user.is_admin:
             raise unauthorized("You are not a db or server admin.")
-        why = validation.refusal(update, validation.rules(self._database), self._limit())
-        if why:
-            raise why
         if request.query.get("new_edits") == "false":
             outcome = self._database.take([self._replicated_edit(update)], request.number("w"))
             outcome = fabric.Outcome([(verdict[0], update.leaf().rev, *verdict[2:]) for verdict in outcome.verdicts])
@@ -324,8 +256,6 @@ class _Requests:
         [[kind, *told]] = outcome.verdicts
         if kind == "error":
             raise CouchError(*told)
-        if self._database.name == replicator.JOBS:
-            self._node.replicator.document_changed(update)
         status = 202 if outcome.accepted else 200 if request.method == "DELETE" else 201
         return Response({"ok": True, "id": update.id, "rev": told[0]}, status, {"ETag": f'"{told[0]}"'})
 
@@ -390,23 +320,13 @@ def _change_row(seq: str | None, change: Change, request: Request) -> dict[str, 
 
 
 def _doc_json(document: Document, leaf: Leaf, request: Request) -> dict[str, Any]:
-    doc = leaf.to_json(document.id, with_files=request.flag("attachments"))
+    doc = leaf.to_json(document.id)
     others = [other.rev for other in document.leaves if other is not leaf and not other.deleted]
     if request.flag("conflicts") and others:
         doc["_conflicts"] = others
     if request.flag("revs"):
         doc["_revisions"] = {"start": leaf.generation, "ids": list(leaf.path)}
     return doc
-
-
-def _open_revs(document: Document | None, request: Request) -> list[dict[str, Any]]:
-    wanted = request.query["open_revs"]
-    if wanted == "all":
-        return [{"ok": _doc_json(document, leaf, request)} for leaf in document.leaves] if document else []
-    found = [(rev, document.leaf(parse_rev(rev)) if document else None) for rev in json.loads(wanted)]
-    return [
-        {"ok": _doc_json(document, leaf, request)} if document and leaf else {"missing": rev} for rev, leaf in found
-    ]
 
 
 def _bound(request: Request, short: str, name: str) -> str | None:

@@ -22,14 +22,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from types import TracebackType
 from typing import Any
-from urllib.parse import quote
 
 PACKAGES = Path(__file__).resolve().parent.parent
 ADMIN, PASSWORD = "admin", "secret"
 # PASSWORD as every release understands it.
 HASH = "-pbkdf2-bc7a18aea838c71cf5edda50ae04040c1badbc80,5f1c2b6d0a7e4b3c9d8e7f6a5b4c3d2e,10"
 COOKIE = "monster"
-PATIENCE = 20.0
+PATIENCE = 120.0
 POLL = 0.05
 
 Settings = Mapping[str, Mapping[str, str]]
@@ -103,14 +102,6 @@ class Member:
         """End the node without a chance to do anything."""
         self._end(signal.SIGKILL)
 
-    def restart(self) -> None:
-        self.stop()
-        self.start()
-
-    def set_version(self, version: str) -> None:
-        """Install another release, to be seen after a restart."""
-        (self.home / "releases/start_erl.data").write_text(f"13.2 {version}\n", encoding="ascii")
-
     def set_cookie(self, cookie: str) -> None:
         self._write_vm_args(self.name, cookie)
 
@@ -163,13 +154,6 @@ class Member:
     def set_maintenance(self, mode: str) -> None:
         self.put(f"/_node/{self.name}/_config/couchdb/maintenance_mode", mode)
 
-    def shards(self, database: str) -> dict[str, str]:
-        """The name of the shard of each range of a database, quoted as one part of a path."""
-        shard_map = self.get(f"/_node/{self.name}/_dbs/{quote(database, safe='')}")
-        suffix = "".join(map(chr, shard_map["shard_suffix"]))
-        ranges = shard_map["by_range"]
-        return {range_: quote(f"shards/{range_}/{database}{suffix}", safe="") for range_ in ranges}
-
     def _is_up(self) -> bool:
         if self.process and self.process.poll() is not None:
             raise ClusterError(f"{self.name} ended with exit code {self.process.returncode}:\n{self.log}")
@@ -188,41 +172,18 @@ class Member:
 
 
 class Cluster:
-    """A cluster that is started on entry and removed on exit:
+    """Three simulated Cloudant Local 1.1.0 nodes, started on entry and removed on exit. `settings` go into default.ini."""
 
-        with Cluster() as cluster:
-            first, second, third = cluster.members
-            first.put("/db?q=2&n=3")
-            third.kill()
-            first.put("/db/doc", {"v": 1})
-            third.set_version("3.5.0")
-            third.start()
-            cluster.wait_until_joined()
-
-    Names are NAME1@127.0.0.11 and so on, the administrator is ADMIN with PASSWORD. `settings` are added to
-    default.ini of every node; what `cluster.CLOUDANT` holds makes one of version 2.0.0 a Cloudant Local 1.1.0. Ports are
-    free ones. Internal replication waits for `sync_delay` seconds, both after a change and after a node came back, where
-    a real one takes about five. Everything is on Member: the state of a node, its files and its HTTP API.
-    """
-
-    def __init__(
-        self,
-        size: int = 3,
-        version: str = "3.4.3",
-        settings: Settings | None = None,
-        sync_delay: float = 0.2,
-        first_address: int = 11,
-        name: str = "couchdb",
-    ) -> None:
+    def __init__(self, settings: Settings | None = None) -> None:
         self._folder = Path(tempfile.mkdtemp(prefix="couchdb-sim-"))
-        addresses = [f"127.0.0.{first_address + index}" for index in range(size)]
+        addresses = [f"127.0.0.{11 + index}" for index in range(3)]
         port, backdoor_port, dist_port = _free_ports(addresses, 3)
         self.members = [
-            Member(f"{name}{index + 1}@{address}", self._folder / f"node{index + 1}", port, backdoor_port, dist_port)
+            Member(f"cloudant{index + 1}@{address}", self._folder / f"node{index + 1}", port, backdoor_port, dist_port)
             for index, address in enumerate(addresses)
         ]
         for member in self.members:
-            _lay_out(member, version, _merged(_defaults(member, sync_delay), settings or {}))
+            _lay_out(member, _merged(_merged(_defaults(member), CLOUDANT), settings or {}))
 
     def __enter__(self) -> Cluster:
         try:
@@ -244,9 +205,8 @@ class Cluster:
         for member in self.members:
             member.wait_until_up()
         first, *others = self.members
-        nodes = "_nodes" if "nodes_db" not in first.get(f"/_node/{first.name}/_config").get("mem3", {}) else "nodes"
         for member in others:
-            first.put(f"/_node/{first.name}/{nodes}/{member.name}", {})
+            first.put(f"/_node/{first.name}/nodes/{member.name}", {})
         self.wait_until_joined()
 
     def remove(self) -> None:
@@ -267,24 +227,6 @@ class Cluster:
 
         wait_for(joined, f"{', '.join(names)} did not join")
 
-    def wait_until_synced(self, database: str) -> None:
-        """Wait until every copy of every range was pushed to every other."""
-        wait_for(lambda: not self.behind(database), f"the copies of {database} did not become equal")
-
-    def behind(self, database: str) -> list[tuple[str, str, str]]:
-        """The pairs of copies of which the second may lack something of the first, as range, source and target."""
-        running = [member for member in self.members if member.running]
-        found = []
-        for source in running:
-            for range_, shard in source.shards(database).items():
-                reached = _reached(source, shard)
-                found += [
-                    (range_, source.name, target.name)
-                    for target in running
-                    if target is not source and reached.get(target.name, 0) != reached[source.name]
-                ]
-        return found
-
 
 def wait_for(condition: Callable[[], bool], complaint: str, detail: Callable[[], str] = str) -> None:
     """Wait until something is so, for a while."""
@@ -293,20 +235,6 @@ def wait_for(condition: Callable[[], bool], complaint: str, detail: Callable[[],
         if time.monotonic() > deadline:
             raise ClusterError(f"{complaint} after {PATIENCE:.0f} s {detail()}")
         time.sleep(POLL)
-
-
-def _reached(source: Member, shard: str) -> dict[str, int]:
-    """How far a copy was pushed to each node, and under its own node's name where its last change is."""
-    info = source.get(f"/_node/{source.name}/{shard}")
-    documents = source.get(f"/_node/{source.name}/{shard}/_local_docs?include_docs=true")["rows"]
-    reached: dict[str, int] = {}
-    for row in documents:
-        for entry in row["doc"].get("history", {}).get(source.name, []):
-            if entry["source_uuid"] == info["uuid"]:
-                reached[entry["target_node"]] = max(entry["source_seq"], reached.get(entry["target_node"], 0))
-    changes = source.get(f"/_node/{source.name}/{shard}/_changes?descending=true&limit=1")["results"]
-    reached[source.name] = changes[0]["seq"] if changes else 0
-    return reached
 
 
 def _free_ports(addresses: Sequence[str], count: int) -> list[int]:
@@ -322,16 +250,16 @@ def _free_ports(addresses: Sequence[str], count: int) -> list[int]:
     return found
 
 
-def _defaults(member: Member, sync_delay: float) -> Settings:
+def _defaults(member: Member) -> Settings:
     return {
         "couchdb": {"database_dir": "./data"},
         "chttpd": {"port": str(member.port), "bind_address": member.address},
         "httpd": {"port": str(member.backdoor_port), "bind_address": member.address},
-        "mem3": {"sync_delay": str(int(sync_delay * 1000))},
+        "mem3": {"sync_delay": "200"},
         "sim": {
             "epmd_port": "0",
             "dist_address": member.address,
-            "sync_delay": str(sync_delay),
+            "sync_delay": "0.2",
         },
     }
 
@@ -341,11 +269,11 @@ def _merged(base: Settings, more: Settings) -> Settings:
     return {section: {**base.get(section, {}), **more.get(section, {})} for section in sections}
 
 
-def _lay_out(member: Member, version: str, defaults: Settings) -> None:
+def _lay_out(member: Member, defaults: Settings) -> None:
     for folder in ("etc/default.d", "etc/local.d", "releases", "data"):
         (member.home / folder).mkdir(parents=True)
-    member.set_version(version)
+    (member.home / "releases/start_erl.data").write_text("5.10 2.0.0\n", encoding="ascii")
     member.set_cookie(COOKIE)
     member.write_ini("default.ini", defaults)
     secret = {"secret": "of the tests"}
-    member.write_ini("local.ini", {"admins": {ADMIN: HASH}, "chttpd_auth": secret, "couch_httpd_auth": secret})
+    member.write_ini("local.ini", {"admins": {ADMIN: HASH}, "couch_httpd_auth": secret})

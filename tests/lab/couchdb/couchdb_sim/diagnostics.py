@@ -74,9 +74,8 @@ def _nodes_connected(node: Node) -> Iterator[Message]:
 
 
 def _safe_to_rebuild(node: Node) -> Iterator[Message]:
-    """From 2.2 on the check looks for shards in a form that they no longer have, and so it never finds any."""
-    none = [] if node.release.since(2, 2) else _in_danger(node, 1)
-    one = [] if node.release.since(2, 2) else [shard for shard in _in_danger(node, 2) if shard not in none]
+    none = _in_danger(node, 1)
+    one = [shard for shard in _in_danger(node, 2) if shard not in none]
     if none:
         yield "crit", f"Rebuilding this node will leave the following shard with NO live copies: {', '.join(none)}"
     else:
@@ -102,16 +101,14 @@ def _in_danger(node: Node, threshold: int) -> list[str]:
 def _missing_copies(node: Node) -> list[tuple[str, str, str, int]]:
     """Of each range with too few copies the database, the range, what the copies lack, and how many there are.
 
-    A copy is safe while its node is connected, and live while that node is not in maintenance either. Since 3.2, a range should have
-    as many copies as its database's map has, before that as many as new databases get.
+    A copy is safe while its node is connected, and live while that node is not in maintenance either.
     """
-    of_new = int(node.config.get("cluster", "n", "3"))
+    wanted = int(node.config.get("cluster", "n", "3"))
     safe = node.connected()
     live = [name for name in safe if not _in_maintenance(node, name)]
     return [
         (shard_map.database, range_, kind, copies)
         for shard_map in node.shard_maps()
-        for wanted in [max(map(len, shard_map.by_range.values())) if node.release.since(3, 2) else of_new]
         for range_, holders in sorted(shard_map.by_range.items())
         for kind, nodes in (("live", live), ("safe", safe))
         if (copies := sum(holder in nodes for holder in holders)) < wanted

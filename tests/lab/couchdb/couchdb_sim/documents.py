@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
 import re
 from dataclasses import dataclass, field
 from typing import Any
 
-from couchdb_sim import attachments, terms
 from couchdb_sim.errors import CouchError, bad_request, conflict
 
 REVISION = re.compile(r"(\d+)-(.+)")
@@ -45,14 +46,12 @@ class Leaf:
         return 0 <= distance < len(self.path) and self.path[distance] == revision[1]
 
     def child(self, deleted: bool, body: dict[str, Any]) -> Leaf:
-        body = attachments.kept(body, self.body)
-        return Leaf(self.generation + 1, (terms.revision(self.key, deleted, body), *self.path), deleted, body)
+        return Leaf(self.generation + 1, (_revision(self.key, deleted, body), *self.path), deleted, body)
 
-    def to_json(self, doc_id: str, *, with_files: bool = False) -> dict[str, Any]:
-        """As clients see it. Of attachments they get what there is to know, and the content only where it is asked for."""
+    def to_json(self, doc_id: str) -> dict[str, Any]:
+        """Return the document as clients see it."""
         deleted = {"_deleted": True} if self.deleted else {}
-        body = self.body if with_files else attachments.without_content(self.body)
-        return {"_id": doc_id, "_rev": self.rev, **deleted, **body}
+        return {"_id": doc_id, "_rev": self.rev, **deleted, **self.body}
 
     def pack(self) -> list[Any]:
         return [self.generation, list(self.path), self.deleted, self.body]
@@ -114,11 +113,10 @@ class Update:
         if not isinstance(doc, dict):
             raise bad_request("Document must be a JSON object")
         for name in doc:
-            if name.startswith("_") and name not in (*CONTROL, "_attachments"):
+            if name.startswith("_") and name not in CONTROL:
                 raise CouchError(400, "doc_validation", f"Bad special document member: {name}")
         parent = parse_rev(doc["_rev"]) if doc.get("_rev") else None
         body = {name: value for name, value in doc.items() if not name.startswith("_")}
-        body |= attachments.read(doc, (parent or (0, ""))[0] + ("_revisions" not in doc))
         return cls(
             checked_id(doc_id or doc.get("_id", "")), bool(doc.get("_deleted")), body, parent, _path(doc, parent)
         )
@@ -132,7 +130,7 @@ class Update:
         if base:
             leaf = base.child(self.deleted, self.body)
         else:
-            leaf = Leaf(1, (terms.revision(None, self.deleted, self.body),), self.deleted, self.body)
+            leaf = Leaf(1, (_revision(None, self.deleted, self.body),), self.deleted, self.body)
         return document.merge(leaf) if document else Document(self.id, (leaf,))
 
     def _base(self, document: Document | None) -> Leaf | None:
@@ -177,3 +175,8 @@ def _path(doc: dict[str, Any], revision: tuple[int, str] | None) -> tuple[int, t
     if "_revisions" in doc:
         return doc["_revisions"]["start"], tuple(doc["_revisions"]["ids"])
     return (revision[0], (revision[1],)) if revision else (0, ())
+
+
+def _revision(parent: tuple[int, str] | None, deleted: bool, body: dict[str, Any]) -> str:
+    """Return a revision hash that is the same on every node for the same edit."""
+    return hashlib.md5(json.dumps([parent, deleted, body]).encode()).hexdigest()

@@ -109,26 +109,15 @@ class Database:
         merged = self._repair(range_, doc_id, found)
         return merged if merged.leaves else None
 
-    def missing(self, wanted: Mapping[str, list[tuple[int, str]]]) -> dict[str, list[str]]:
-        """Those of the revisions that the document of one copy does not know."""
-        found: dict[str, list[str]] = {}
-        for doc_id, revisions in wanted.items():
-            range_ = self.map.range_of(doc_id)
-            _holder, unknown = self._first(range_, "missing_revisions", {doc_id: [list(one) for one in revisions]})
-            if unknown:
-                found[doc_id] = [f"{generation}-{name}" for generation, name in unknown[doc_id]]
-        return found
-
     def local_document(self, doc_id: str) -> dict[str, Any] | None:
         range_ = self.map.range_of(doc_id)
         answer: dict[str, Any] | None = self._first(range_, "local_document", doc_id)[1]
         return answer
 
     def local_documents(self) -> list[dict[str, Any]]:
-        """One copy of each range tells its own. From 3.4 on it keeps to itself how far it has come with the others."""
+        """Return the local documents of one replica of each range."""
         found = [doc for _holder, docs in self._of_one_copy("local_documents").values() for doc in docs]
-        hidden = "_local/shard-sync-" if self._node.release.since(3, 4) else ()
-        return sorted((doc for doc in found if not doc["_id"].startswith(hidden)), key=itemgetter("_id"))
+        return sorted(found, key=itemgetter("_id"))
 
     def edit(self, updates: Sequence[Update], w: int | None = None) -> Outcome:
         """Have all copies do the edits; each edit is done when as many as the quorum did the same."""
@@ -139,14 +128,6 @@ class Database:
         """Have all copies take revisions over as they are."""
         answers = self._to_all_copies("take", updates, [[update.id, *update.leaf().pack()] for update in updates])
         return self._gather(answers, len(updates), w or self.map.quorum)
-
-    def sync_shards(self) -> None:
-        """Have every copy pushed to every other at once."""
-        for range_, holders in self.map.by_range.items():
-            for source in holders:
-                for target in holders:
-                    if source != target:
-                        self._ask(range_, source, "push", target)
 
     def _ask(self, range_: str, holder: str, function: str, *arguments: Any) -> Future[Any]:
         return self._node.distribution.call(holder, function, self.map.shard(range_), *arguments)

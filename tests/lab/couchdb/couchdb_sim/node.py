@@ -16,9 +16,7 @@ from couchdb_sim.documents import Update
 from couchdb_sim.errors import CouchError, not_found
 from couchdb_sim.files import Files
 from couchdb_sim.ini import Config, VmArgs, chain
-from couchdb_sim.release import Release
 from couchdb_sim.replication import InternalReplication
-from couchdb_sim.replicator import Replicator
 from couchdb_sim.services import Services
 from couchdb_sim.shardmap import ShardMap, database_of
 
@@ -29,11 +27,11 @@ class Node:
     def __init__(self, home: Path) -> None:
         self.home = home
         self.started = time.time()
-        self.release = Release.of(home)
+        self.version = (home / "releases/start_erl.data").read_text(encoding="ascii").split()[1]
         self.config = Config(chain(home / "etc"))
         self.vm_args = VmArgs.of(home / "etc")
         self.name = self.vm_args.name
-        self.auth = Authentication(self.config, self.release)
+        self.auth = Authentication(self.config)
         self._prepare()
         self.files = Files(home / self.config.get("couchdb", "database_dir", "./data"))
         self.nodes_database = self.config.get("mem3", "nodes_db", "_nodes")
@@ -45,7 +43,6 @@ class Node:
         self.services = Services(self)
         self.distribution = Distribution(self.name, self.vm_args.cookie, address, self.services.answer)
         self.replication = InternalReplication(self)
-        self.replicator = Replicator(self)
 
     def start(self) -> None:
         self.distribution.members = self.members
@@ -110,8 +107,6 @@ class Node:
         print(f"[notice] {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {self.name} {message}", file=sys.stderr)
 
     def _prepare(self) -> None:
-        if self.release.since(3) and not self.config.section("admins"):
-            raise ValueError("No Admin Account Found, aborting startup. Please configure an admin account in local.ini")
         self.auth.prepare()
         if not self.uuid:
             self.config.set("couchdb", "uuid", uuid.uuid4().hex)

@@ -169,13 +169,7 @@ class InternalReplication:
         body = self._ask(target, "save_checkpoint", shard, checkpoint, entry, resume.get("history", {}))
         source.put_local(checkpoint, body)
         job.pending = source.count_changes(reached)
-        self._throttle(len(leaves))
         return job.pending
-
-    def _throttle(self, documents: int) -> None:
-        rate = float(self._node.config.get("sim", "sync_rate", "0"))
-        if rate:
-            time.sleep(documents / rate)
 
     def _sync_security(self, shard: str) -> None:
         """Give all copies of a database the security object that most of them have."""

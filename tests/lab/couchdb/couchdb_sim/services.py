@@ -121,9 +121,6 @@ class Services:
             self._node.create_shards()
         self._node.replication.updated(shard)
 
-    def push(self, shard: str, target: str) -> None:
-        self._node.replication.push_now(shard, target)
-
     # What /_node/{node} and weatherreport ask for.
 
     def config(self) -> dict[str, dict[str, str]]:
@@ -158,9 +155,6 @@ class Services:
             except (NodeDown, TimeoutError):
                 found[name] = None
         return found
-
-    def erlang_version(self) -> str:
-        return self._node.release.erts
 
     def _serving(self, shard: str) -> ShardFile:
         if self._node.maintenance == "true":

@@ -9,31 +9,30 @@ from typing import Any
 from urllib.parse import quote
 
 import pytest
-from couchdb_sim.cluster import ADMIN, PASSWORD, Cluster, Member
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import changes
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_compare
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
-
-pytest.importorskip("requests")
+from dbfleet_lab.loopback_couchdb import HOST, PASSWORD, USER, Server
+from dbfleet_lab.shell import wait_until
 
 SOURCE, TARGET = "t/one+x", "copy_$()"
 
 
-def compare(member: Member, **more: Any) -> Any:
-    server = {"host": member.address, "port": member.port, "username": ADMIN, "password": PASSWORD}
+def compare(member: Server, **more: Any) -> Any:
+    server = {"host": HOST, "port": member.port, "username": USER, "password": PASSWORD}
     arguments = {"source": server, "target": server, "database": SOURCE, "target_database": TARGET, "wait": 0, **more}
     return execute(couchdb_compare, arguments, False)
 
 
-def replicate(member: Member, database: str, documents: list[dict[str, Any]]) -> None:
-    path = f"/{quote(database, safe='')}/_bulk_docs"
-    assert member.request("POST", path, {"new_edits": False, "docs": documents}).status in (201, 202)
+def replicate(member: Server, database: str, documents: list[dict[str, Any]]) -> None:
+    path = f"/{quote(database, safe='')}/_bulk_docs?w=3"
+    assert member.request("POST", path, {"new_edits": False, "docs": documents})[0] in (201, 202)
 
 
-def test_a_copy_is_equal_until_one_leaf_differs(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_copy_is_equal_until_one_leaf_differs(nodes: list[Server], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(changes, "PIECE", 500)
-    member = cluster.members[0]
+    member = nodes[0]
     documents: list[dict[str, Any]] = [{"_id": f"ü {number}/+", "_rev": "1-a", "n": number} for number in range(300)]
     documents += [{"_id": "conflict", "_rev": "1-a"}, {"_id": "conflict", "_rev": "1-b"}]
     documents += [{"_id": "gone", "_rev": "1-a", "_deleted": True}, {"_id": "_design/app", "_rev": "1-a"}]
@@ -50,11 +49,13 @@ def test_a_copy_is_equal_until_one_leaf_differs(cluster: Cluster, monkeypatch: p
     assert PASSWORD not in str(found)
 
 
-def test_local_documents_are_listed_without_those_of_the_cluster(cluster: Cluster) -> None:
-    member = cluster.members[0]
+def test_local_documents_are_listed_without_those_of_the_cluster(nodes: list[Server]) -> None:
+    member = nodes[0]
+    member.put("/db")
     member.put("/db/_local/settings", {"v": 1})
     member.put("/db/doc", {})
-    cluster.wait_until_synced("db")
+    member.post("/db/_sync_shards")
+    wait_until("a shard has a checkpoint", lambda: "shard-sync" in str(member.get("/db/_local_docs")))
     assert compare(member, database="db", target_database="db")["local"] == {"missing": 0, "first": []}
     member.put("/other?q=2&n=3")
     found = compare(member, database="db", target_database="other")
