@@ -79,6 +79,7 @@ def _up(options: argparse.Namespace) -> None:
         net_admin=options.net_admin,
         size=options.size,
         indexes=options.index,
+        extra_packages=tuple(options.extra.replace(",", " ").split()),
     )
     inventory = FLEETS.up(database, spec, options.inventory)
     print(f"up in {time.monotonic() - start:.1f} s, inventory:", file=sys.stderr)
@@ -198,6 +199,7 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument(
         "--index", type=_indexes, default=(), metavar="TYPE,...", help="inmem or tsi1; several are assigned in rotation"
     )
+    up.add_argument("--with", dest="extra", default="", metavar="PACKAGE,...", help="Debian packages for every node")
     up.add_argument("--auth", action="store_true", help="switch authentication on (influxdb)")
     up.add_argument(
         "--https", action="store_true", help="serve HTTPS with a certificate of the lab's own authority (influxdb)"
