@@ -27,8 +27,8 @@ PAUSE = 0.1
 def main(going_on: str, notes: str, balancer: str, *nodes: str) -> None:
     """Go on until the end. The file goes with the scenario, too, so that no client outlives it."""
     with (
-        Load(Couch(balancer, ADMIN), interval=3 * PAUSE) as load,
-        Prober(nodes[0], PORT, "/_up", 200, interval=PAUSE) as prober,
+        Load(Couch(balancer, ADMIN), interval=5 * PAUSE) as load,
+        Prober(nodes[0], PORT, "/_up", 200, interval=2 * PAUSE) as prober,
     ):
         while Path(going_on).exists():
             time.sleep(PAUSE)

@@ -22,7 +22,6 @@
       ansible.builtin.systemd_service:
         name: couchdb
         state: restarted
-      throttle: 1
 
     - name: Wait until the nodes know each other again, and write down what each holds
       ansible.builtin.command:

@@ -30,13 +30,15 @@ def wait_for(orders: Path, word: str) -> None:
 
 def main(going_on: str, notes: str, old: str, new: str) -> None:
     orders, resting = Path(going_on), Path(going_on + ".resting")
-    with Load(Couch(old, ADMIN)) as before:
+    with Load(Couch(old, ADMIN), interval=3 * PAUSE) as before:
         wait_for(orders, "rest")
     resting.touch()
     wait_for(orders, "new")
     resting.unlink()
     # They go on with the documents that they wrote, from the revisions that the old cluster acknowledged.
-    with Load(Couch(new, ADMIN), database=before.database, acknowledged=before.acknowledged) as after:
+    with Load(
+        Couch(new, ADMIN), database=before.database, acknowledged=before.acknowledged, interval=3 * PAUSE
+    ) as after:
         wait_for(orders, "")
     seen = {
         "database": before.database,

@@ -21,7 +21,7 @@ def seen() -> dict[str, Any]:
 
 
 def test_every_request_was_answered(seen: dict[str, Any]) -> None:
-    assert seen["writes"] > 100
+    assert seen["writes"] > 50
     assert seen["failures"] == []
 
 

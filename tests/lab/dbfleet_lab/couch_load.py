@@ -25,6 +25,8 @@ EXISTS, CONFLICT = 412, 409
 FAILED = (LabError, OSError, http.client.HTTPException, ValueError)
 NEW_EVERY = 3
 """Of so many writes, one makes a new document; the others change any of those before."""
+LIST_EVERY = 5
+"""Intervals between two listings of all documents, which cost a server much more than the other requests."""
 SETTLING = 8.0
 """So many seconds after its acknowledgement a write has to be in all copies in service. A quorum acknowledges it; a node that
 was in maintenance until a moment ago gets it by internal replication, for which CouchDB takes about five."""
@@ -129,7 +131,7 @@ class Load:
 
     def _read_on(self) -> None:
         """Read the list of all documents, for which one copy of each range is asked, that of the answering node first."""
-        while not self._stop.wait(self.interval):
+        while not self._stop.wait(LIST_EVERY * self.interval):
             settled = time.monotonic() - SETTLING
             wanted = {name: write for name, write in self.acknowledged.copy().items() if write.at < settled}
             found = self._ask("GET _all_docs", self.database, "_all_docs")

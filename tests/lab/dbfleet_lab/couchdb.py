@@ -51,6 +51,12 @@ secret = {secret}
 q = 2
 n = {replicas}
 
+[log]
+level = warning
+
+[global_changes]
+max_write_delay = 5000
+
 [replicator]
 cluster_start_period = 0
 cluster_quiet_period = 1
