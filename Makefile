@@ -55,7 +55,7 @@ units-fast: ## unit tests on one Python in parallel, without tests/unit/lab_* (T
 units-extra: ## unit tests on the Pythons in between
 	@$(PYTHON) tests/tools/units.py --extra
 
-engine: ## tests against a real influxd on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
+engine: ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
 	@$(LAB) setup
 	@$(PYTHON) tests/tools/engine.py
 

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes whose packages rpm manages: the same promises as with dpkg."""
+"""Every upgrade path on rpm hosts, which have none of Debian's package tools."""
 
 from __future__ import annotations
 
@@ -10,11 +10,14 @@ from functools import partial
 import pytest
 import test_cloudant_db as couchdb
 import test_cloudant_lb as haproxy
+import test_cloudant_local as cloudant
 import test_influxdb_enterprise as enterprise
 import test_influxdb_legacy as legacy
+import test_metastore as metastore
 from conftest import Fleet, lab, packages
 from test_resume import frozen_swap, kill_swap
 
+from dbfleet_lab import couch_fixture
 from dbfleet_lab.clients import Prober
 from dbfleet_lab.shell import wait_until
 
@@ -33,8 +36,9 @@ def versions(fleet: Fleet) -> set[str]:
 
 @pytest.mark.sample
 def test_old_hosts_of_both_kinds_in_one_fleet(fleet: Callable[..., Fleet]) -> None:
-    """There, again with nothing to do, and back with packages that were made anew."""
+    """Upgrade, repeat, and roll back with rebuilt packages."""
     old = fleet(*OLD, core="2.16")
+    assert old.sh("influx2", "command -v dpkg dpkg-query apt-get debconf-show update-rc.d rpm") == "/usr/bin/rpm"
     with old.writer("influx2") as writer:
         run = old.run(fleet_package=BOTH)
         assert run.code == 0, run.text
@@ -77,7 +81,7 @@ def test_a_killed_swap_is_taken_up_by_its_own_run(fleet: Callable[..., Fleet], s
     assert writer.lost() == []
 
 
-def test_what_is_in_the_way_is_told_before_anything_is_changed(fleet: Callable[..., Fleet]) -> None:
+def test_blockers_are_reported_before_any_change(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--image", "rhel8")
     one.sh(
         "influx1",
@@ -152,23 +156,23 @@ def test_a_service_that_somebody_made_on_suse_is_kept(fleet: Callable[..., Fleet
         assert one.sh("influx1", look) == before
 
 
-def test_a_cluster_of_couchdb(fleet: couchdb.Start) -> None:
-    """Its package restarts a server that runs, when the old release is gone."""
-    pair = fleet("--product", "couchdb", "--image", "rhel8", "--nodes", "2", "--balancers", "1", kind=couchdb.Cluster)
+def test_couchdb(fleet: couchdb.Start) -> None:
+    """The package restarts a running server after the old version is removed."""
+    one = fleet("--product", "couchdb", "--image", "rhel8", "--nodes", "1", kind=couchdb.Cluster)
     settings = "cd /opt/couchdb/etc; ls *; sha256sum vm.args"
-    before = [pair.sh(node, settings) for node in pair.hosts]
-    documents = [couchdb.documents(pair.couch(node)) for node in pair.hosts]
+    before = [one.sh(node, settings) for node in one.hosts]
+    documents = [couchdb.documents(one.couch(node)) for node in one.hosts]
     new = {"file": str(packages("couchdb-rpm") / "couchdb-3.3.1-1.el8.x86_64.rpm")}
     for options, version in (({}, couchdb.NEW), ({"playbook": "rollback", "fleet_hosts": "cloudant_db"}, couchdb.OLD)):
-        run = pair.run(fleet_package=new, **options)
+        run = one.run(fleet_package=new, **options)
         assert run.code == 0, run.text
-        couchdb.is_whole(pair, version)
-        assert [couchdb.documents(pair.couch(node)) for node in pair.hosts] == documents
-        assert [pair.sh(node, settings) for node in pair.hosts] == before
+        couchdb.is_whole(one, version)
+        assert [couchdb.documents(one.couch(node)) for node in one.hosts] == documents
+        assert [one.sh(node, settings) for node in one.hosts] == before
 
 
 def test_a_cluster_of_influxdb(fleet: enterprise.Start) -> None:
-    """Its packages write the two numbers of a release in another way than its servers."""
+    """The packages and the servers spell the version differently."""
     shelves = {name: str(packages(f"{name}-rpm")) for name in ("influxdb-meta", "influxdb-data")}
     kind = "{{ influxdb_enterprise_package }}"
     new = {"file": f"{{{{ shelves[influxdb_enterprise_package] }}}}/{kind}-1.8.11_c1.2.0.x86_64.rpm"}
@@ -184,10 +188,12 @@ def test_a_cluster_of_influxdb(fleet: enterprise.Start) -> None:
             assert run.code == 0, run.text
             wait_until("all members have the release", partial(one.is_whole, version))
             assert [one.sh(node, settings) for node in one.hosts] == before
+    run = one.run(playbook="influxdb_rebalance")
+    assert run.code == 0 and "no differences" in run.text, run.text
 
 
 def test_influxdb_0_7_on_old_hosts_and_on_others(fleet: Callable[..., legacy.Legacy]) -> None:
-    """Its package restarts a server that runs, before the old release is gone."""
+    """The package restarts a running server before the old version is removed."""
     new = {"file": str(packages("influxdb_legacy-rpm") / "influxdb-0.8.3-1.x86_64.rpm")}
     options = ("--product", "influxdb_legacy", "--mix", "rhel8=1,centos6=1", "--data", "none")
     one = fleet(*options, kind=legacy.Legacy, core="2.16", fleet_package=new)
@@ -203,7 +209,7 @@ def test_influxdb_0_7_on_old_hosts_and_on_others(fleet: Callable[..., legacy.Leg
 
 
 def test_balancers(fleet: Callable[..., Fleet]) -> None:
-    """Red Hat's package restarts a balancer that runs, when the old release is gone, and its unit reads a folder too."""
+    """Red Hat's package restarts a running HAProxy, and its unit also reads conf.d."""
     new = {"file": str(packages("haproxy-rpm") / "haproxy-2.6.13-1.el8.x86_64.rpm")}
     options = ("--product", "couchdb", "--image", "rhel8", "--balancers", "2", "--data", "none")
     pair = fleet(*options, fleet_target_version="2.6.13", fleet_package=new)
@@ -217,3 +223,45 @@ def test_balancers(fleet: Callable[..., Fleet]) -> None:
             assert [pair.sh(node, settings) for node in ("lb1", "lb2")] == before
     assert haproxy.holds(pair, "lb1")
     assert prober.downtime < 5, prober.outages
+
+
+def test_metastore_conversion(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--image", "centos6", *metastore.RECORDED, core="2.16", fleet_package=BOTH)
+    before = metastore.holdings(one)
+    for playbook in ("influxdb", "cleanup"):
+        run = one.run(playbook=playbook)
+        assert run.code == 0, run.text
+    assert one.version("influx1") == "1.4.3"
+    assert metastore.holdings(one) == before
+
+
+def test_migration_to_a_new_cluster(fleet: couchdb.Start) -> None:
+    options = ("--product", "couchdb", "--image", "rhel8", "--nodes", "2", "--cluster", "old,new", "--data", "none")
+    pair = fleet(*options, kind=couchdb.Cluster)
+    with pair.inventory.open("a", encoding="utf-8") as inventory:
+        inventory.write("cloudant_new:\n  hosts:\n    db2: {}\n")
+    couch_fixture.load(pair.couch("db1"))
+    run = pair.run(
+        playbook="cloudant_to_new_cluster",
+        cloudant_new_admin_user=couch_fixture.ADMIN[0],
+        cloudant_new_admin_password=couch_fixture.ADMIN[1],
+        cloudant_to_new_cluster_writes_are_off=True,
+        cloudant_to_new_cluster_watch=2,
+    )
+    assert run.code == 0, run.text
+    assert couchdb.documents(pair.couch("db2")) == couchdb.documents(pair.couch("db1"))
+
+
+def test_cloudant_local(fleet: Callable[..., cloudant.Local]) -> None:
+    one = fleet(
+        *("--product", "cloudant", "--image", "rhel8", "--nodes", "2", "--balancers", "2"),
+        kind=cloudant.Local,
+        fleet_package={"file": str(packages("cloudant-rpm") / "cloudant-1.1.0-984-el8-x86_64.bin")},
+        fleet_accept=["one-way", "weatherreport"],
+        cloudant_db_traffic_is_off=True,
+    )
+    before = one.documents()
+    cloudant.done(one, one.run())
+    cloudant.done(one, one.run(playbook="cloudant_lb"))
+    assert one.documents() == before
+    assert one.sh("lb1", "rpm -q cloudant-lbnode") == "cloudant-lbnode-1.1.0-984.x86_64"

@@ -82,4 +82,6 @@ def _install(host: Host, package: Path, *options: str) -> bool:
         host.node.install(host.fleets.podman, packages.folder(host.fleets.cache) / package, *options)
     except CommandFailed:
         return False
+    if package.parent.name != "bad":
+        wait_until("CouchDB responds", lambda: bool(client(host.node).members()))
     return True
