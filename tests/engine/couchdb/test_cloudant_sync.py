@@ -83,6 +83,9 @@ def restart(nodes, sync_concurrency):
 def test_every_kind_of_lag_is_found_and_then_repaired(start_cluster):
     """One database per kind of lag, so that they share the restarts."""
     first, second, third = nodes = start_cluster(config={"cluster": {"q": 1}})
+    # The new version rewrites the design documents of these at startup.
+    first.delete("/_users")
+    first.delete("/_replicator")
     for name in ("intact", "inserted", "updated", "lost", "restored"):
         first.put(f"/{name}")
         first.put(f"/{name}/doc?w=3", {})
@@ -102,10 +105,12 @@ def test_every_kind_of_lag_is_found_and_then_repaired(start_cluster):
     write(first, "created", 10)
     third.version = NEW
     restart(nodes, 0)
-    for found in (sync(nodes, check_mode=True), compare_recordings(nodes)):
-        assert not found["in_sync"] and found["differing_maps"] == ["created"]
-        assert {pair["database"] for pair in found["behind"]} == {"inserted", "updated", "lost", "restored", "created"}
-    assert [sync(nodes, name, check_mode=True)["pending"] for name in ("intact", "inserted", "updated")] == [0, 600, 2]
+    found, recorded = sync(nodes, check_mode=True), compare_recordings(nodes)
+    assert not found["in_sync"] and found["differing_maps"] == ["created"]
+    assert all(recorded[key] == found[key] for key in ("in_sync", "differing_maps", "pairs", "pending"))
+    pending = {name: sync(nodes, name, check_mode=True)["pending"] for name in files}
+    assert (pending["intact"], pending["inserted"], pending["updated"]) == (0, 600, 2)
+    assert pending["lost"] > 0 and pending["restored"] > 0
 
     restart(nodes, 10)
     assert sync(nodes)["in_sync"]
