@@ -82,7 +82,7 @@ def restart(nodes, sync_concurrency):
 
 def test_every_kind_of_lag_is_found_and_then_repaired(start_cluster):
     """One database per kind of lag, so that they share the restarts."""
-    first, _second, third = nodes = start_cluster(config={"cluster": {"q": 1}})
+    first, second, third = nodes = start_cluster(config={"cluster": {"q": 1}})
     # The new version rewrites the design documents of these at startup.
     first.delete("/_users")
     first.delete("/_replicator")
@@ -111,6 +111,15 @@ def test_every_kind_of_lag_is_found_and_then_repaired(start_cluster):
     pending = {name: sync(nodes, name, check_mode=True)["pending"] for name in files}
     assert (pending["intact"], pending["inserted"], pending["updated"]) == (0, 600, 2)
     assert pending["lost"] > 0 and pending["restored"] > 0
+
+    restart(nodes, 10)
+    assert sync(nodes)["in_sync"]
+    first.stop()
+    second.stop()
+    third.put(f"{CONFIG}/couchdb/maintenance_mode", "false")
+    counts = {"inserted": 301, "lost": 1, "restored": 21, "created": 10}
+    assert {name: third.get(f"/{name}")["doc_count"] for name in counts} == counts
+    assert third.get("/updated/doc")["_rev"].startswith("2-")
 
 
 def test_security_change_needs_no_checkpoint(nodes):

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import configparser
 import hashlib
 import http.client
 import json
@@ -70,12 +71,16 @@ class Server:
         return self.directory / "couchdb.log"
 
     def configure(self, config: Ini) -> None:
-        """Append settings to local.ini; they apply from the next start."""
-        with (self.directory / "local.ini").open("a", encoding="utf-8") as ini:
-            for section, settings in config.items():
-                ini.write(f"\n[{section}]\n")
-                for key, value in settings.items():
-                    ini.write(f"{key} = {str(value).lower() if isinstance(value, bool) else value}\n")
+        """Write settings into local.ini for the next start. They are merged, because a repeated key would be ignored."""
+        path = self.directory / "local.ini"
+        ini = configparser.RawConfigParser(delimiters=("=",), strict=False)
+        ini.optionxform = str  # type: ignore[assignment,method-assign]
+        ini.read(path, encoding="utf-8")
+        for section, settings in config.items():
+            values = {key: str(value).lower() if isinstance(value, bool) else value for key, value in settings.items()}
+            ini.read_dict({section: values})
+        with path.open("w", encoding="utf-8") as file:
+            ini.write(file)
 
     def start(self, version: str | None = None, wait: bool = True) -> None:
         """Start the node, optionally with another version. A running node is restarted."""
