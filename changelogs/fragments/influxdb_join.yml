@@ -5,5 +5,6 @@ minor_changes:
 bugfixes:
   - influxdb_compare, influxdb_transfer - read a measurement with more series than ``max-select-series`` in several queries.
   - influxdb_cluster_users - the documentation no longer lists ``requests`` as a requirement.
+  - influxdb_cluster_info - a shard that every data node owns is not under-replicated, whatever its replication factor.
 security_fixes:
   - Mask ``license-key`` in configuration files that modules return.

@@ -74,11 +74,24 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     through_host = Clients(Influx(host.address, telegraf), model, ("write", "overwrite", "backfill"))
     for _write in range(30):
         through_host.step()
+    assert server.cluster
+    for node in ("data1", "data2"):
+        server.cluster.sh(node, "systemctl stop influxdb")
+    refused = server.move(playbook="rollback").wait()
+    assert "only readable replica" in refused.nodes["old1"]["reason"], refused.text
+    assert server.version("old1") == "1.8.11-c1.2.0"
+    for node in ("data1", "data2"):
+        server.cluster.sh(node, "systemctl start influxdb")
+
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
-        verified(server.move("-vvv", playbook="rollback"))
+        rollback = server.move("-vvv", playbook="rollback")
+        verified(rollback)
+    assert "cluster" not in rollback.report["verdict"]
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
     assert production.differences(host, before) == []
     assert [production.differences(node, model) for node in others] == [[], []]
+    again = server.move("--check").wait()
+    assert again.code == 0, again.text
 
 
 def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]) -> None:

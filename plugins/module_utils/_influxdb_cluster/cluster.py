@@ -55,7 +55,7 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
     }  # type: Found
     if params["shards"]:
         found["shards"] = client.shards()
-        problems += _shard_problems(found["shards"])
+        problems += _shard_problems(found["shards"], sum(member["kind"] == "data" for member in found["members"]))
     return dict(found, problems=problems)
 
 
@@ -162,14 +162,14 @@ def _member_problems(nodes, leader, members):
     return problems
 
 
-def _shard_problems(shards):
-    # type: (List[Found]) -> List[Found]
+def _shard_problems(shards, data_node_count):
+    # type: (List[Found], int) -> List[Found]
     """Return the problems of under-replicated, unreplicated and unowned shards."""
     problems = []
     for name, chosen, words in (
         (
             "shard-copies-missing",
-            [shard for shard in shards if len(shard["owners"]) < shard["replicas"]],
+            [shard for shard in shards if len(shard["owners"]) < min(shard["replicas"], data_node_count)],
             "are under-replicated. What to do: run the playbook dbfleet.upgrade.influxdb_rebalance",
         ),
         (

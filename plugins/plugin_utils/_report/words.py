@@ -91,7 +91,8 @@ def title(plan: Facts | None) -> str:
 
 def release(node: Facts) -> str:
     """Return the product and release that a node is to run, such as "InfluxDB 1.4.3"; empty where it is not known."""
-    called = (node["product"],) if node["product"] in _BY_PRODUCT else (node["path"], node["product"])
+    leaves_cluster = node["path"] == "influxdb_to_enterprise" and "-c" in (node.get("from") or "")
+    called = (node["product"],) if node["product"] in _BY_PRODUCT or leaves_cluster else (node["path"], node["product"])
     return " ".join(part for part in (product(*called), node["to"]) if part) if node["to"] else ""
 
 

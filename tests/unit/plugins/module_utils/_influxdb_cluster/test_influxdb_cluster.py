@@ -306,3 +306,11 @@ def test_responses_without_later_fields(cluster):
         del member["id"], member["httpScheme"]
     found = cluster.read()
     assert (found["problems"], found["shards"][0]["owners"][0]["size"]) == ([], None)
+
+
+def test_a_shard_on_every_data_node_is_not_under_replicated(cluster):
+    shard = cluster.shards[0]
+    nodes = [member for member in cluster.read()["members"] if member["kind"] == "data"]
+    shard["owners"] = [dict(shard["owners"][0], id=node["id"], tcpAddr=node["address"]) for node in nodes]
+    shard["replica-n"] = len(nodes) + 1
+    assert ids(cluster.read()) == []
