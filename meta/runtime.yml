@@ -6,12 +6,14 @@ requires_ansible: ">=2.16.0"
 # For module_defaults: group/dbfleet.upgrade.all.
 action_groups:
   all:
+    - cloudant_baseline
     - cloudant_cluster_info
     - cloudant_config_info
     - cloudant_copies_info
     - cloudant_install
     - cloudant_maintenance
     - cloudant_node_info
+    - cloudant_security_sync
     - cloudant_sync
     - couchdb_compare
     - couchdb_info
@@ -22,6 +24,7 @@ action_groups:
     - fleet_plan
     - fleet_report
     - fleet_status
+    - haproxy_config_info
     - haproxy_info
     - haproxy_server
     - http_info

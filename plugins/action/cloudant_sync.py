@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of the wait for internal replication: call the module until the end, and show how far it is."""
+"""Call cloudant_sync repeatedly and show its progress."""
 
 from __future__ import annotations
 
@@ -51,10 +51,7 @@ class ActionModule(ActionBase):
 
 
 class Follower:
-    """Asks until all is in sync or the limit is over; ask is told how many seconds are left, say gets a line for each change.
-
-    A worker outlives an ansible-playbook that is killed, and asks no more once driven() is false.
-    """
+    """Polls until the replicas are in sync, the limit expires or ansible-playbook exits."""
 
     def __init__(
         self,
@@ -74,10 +71,7 @@ class Follower:
         self.shown = ""
 
     def follow(self) -> Answer:
-        """Return the module's last answer, with the seconds and requests of all calls.
-
-        Each call proves that what was written before it began has arrived, so the seconds of the last one are the lag.
-        """
+        """Return the last result with the total seconds and requests. The last call's duration is the lag."""
         begun = self.clock()
         before: tuple[float, Answer] | None = None
         requests = 0
@@ -104,7 +98,7 @@ class Follower:
 
 
 def rate(before: tuple[float, Answer] | None, now: float, answer: Answer) -> float:
-    """Return how many changes arrived in a second since an earlier answer, less those that were written meanwhile."""
+    """Return the net number of changes replicated per second."""
     if before is None or now <= before[0]:
         return 0.0
     arrived: int = before[1]["pending"] - answer["pending"]
@@ -112,49 +106,49 @@ def rate(before: tuple[float, Answer] | None, now: float, answer: Answer) -> flo
 
 
 def progress(answer: Answer, per_second: float) -> str:
-    """Return what people see: pairs, changes to come, rate, time left, and what else is waited for."""
-    parts = [f"{answer['pairs']['done']}/{answer['pairs']['total']} pairs of copies"]
+    """Format a progress line."""
+    parts = [f"{answer['pairs']['done']}/{answer['pairs']['total']} replica pairs"]
     if answer["in_sync"]:
         return parts[0] + ", all have caught up"
     if answer["pending"]:
-        parts.append(f"{answer['pending']} changes to come")
+        parts.append(f"{answer['pending']} changes pending")
     if answer["pending"] and per_second:
         parts += [f"{per_second:.0f}/s", f"about {duration(answer['pending'] / per_second)} left"]
     return ", ".join(parts + waiting(answer))
 
 
 def waiting(answer: Answer) -> list[str]:
-    """Return what is waited for besides the copies."""
+    """Describe pending jobs and differing shard maps."""
     jobs = sum(count or 0 for count in answer["jobs"].values())
     unknown = len(answer["differing_maps"])
-    return ([f"{jobs} changes in jobs of internal replication"] if jobs else []) + (
-        [f"{unknown} databases that not all nodes know alike"] if unknown else []
+    return ([f"{jobs} changes in internal replication jobs"] if jobs else []) + (
+        [f"{unknown} databases with differing shard maps"] if unknown else []
     )
 
 
 def duration(seconds: float) -> str:
-    """Return seconds as a person would say them."""
+    """Format a duration."""
     if seconds < 90:
         return f"{max(1, round(seconds))} s"
     return f"{round(seconds / 60)} min" if seconds < 5400 else f"{seconds / 3600:.1f} h"
 
 
 def judged(answer: Answer, limit: int) -> Answer:
-    """Return the answer as a failure, with all that was seen last, if it is not in sync."""
+    """Turn a result that is not in sync into a failure."""
     if answer.get("in_sync", True):
         return answer
     seen = "; ".join([progress(answer, 0.0), *(described(pair) for pair in answer["behind"])])
     error = FleetError(
-        f"The copies of the shards have not caught up after {limit} seconds: {seen}",
-        "every copy to have what was written before, and no jobs of internal replication",
-        "leave the node in maintenance, where it harms nobody; look for mem3_sync in the logs of the nodes; then wait again",
+        f"The shard replicas have not caught up after {limit} seconds: {seen}",
+        "all replicas in sync, and no internal replication jobs",
+        "leave the node in maintenance mode; look for mem3_sync in the logs of the nodes; then wait again",
     )
     return dict(answer, failed=True, msg=str(error), reason="behind")
 
 
 def described(pair: Answer) -> str:
-    """Return one pair that is behind, for people."""
+    """Describe a lagging pair."""
     place = f"{pair['database']} {pair['range']} from {pair['source']} to {pair['target']}"
     if pair["at"] is None:
-        return f"{place}: a copy is not there"
+        return f"{place}: a replica is missing"
     return f"{place}: at {pair['at']} of {pair['wanted']}"

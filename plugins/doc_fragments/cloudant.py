@@ -74,6 +74,50 @@ options:
     default: localhost
 """
 
+    ON_NODE = r"""
+options:
+  host:
+    description: Address of the server as seen from its own host. With HTTPS, a name in its certificate.
+    type: str
+    default: 127.0.0.1
+  port:
+    description: Clustered HTTP port.
+    type: int
+    default: 5984
+  ssl:
+    description: Whether O(port) uses HTTPS. O(node_local_port) never does.
+    type: bool
+    default: false
+  validate_certs:
+    description: Whether to verify the TLS certificate.
+    type: bool
+    default: true
+  ca_path:
+    description: PEM file of CA certificates on the node. Defaults to the system's.
+    type: path
+  node_local_host:
+    description: Address of the node-local HTTP interface (C([httpd] bind_address)).
+    type: str
+    default: 127.0.0.1
+  node_local_port:
+    description: Port of the node-local HTTP interface, which exists before CouchDB 3.0.
+    type: int
+    default: 5986
+  name:
+    description: Erlang name of the node (C(-name) in C(vm.args)), used if it cannot be detected, as before CouchDB 2.2.
+    type: str
+  username:
+    description: A server administrator.
+    type: str
+  password:
+    description: Password of O(username), sent by basic authentication.
+    type: str
+  timeout:
+    description: Connection and read timeout in seconds.
+    type: int
+    default: 30
+"""
+
     NODE_LOCAL = r"""
 options:
   node_local_port:

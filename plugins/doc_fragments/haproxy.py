@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of every module that asks an HAProxy."""
+"""Options of the modules that query HAProxy."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ options:
       - To read, its level C(user) is enough.
     type: path
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of the answer.
+    description: Connection and read timeout in seconds.
     type: int
     default: 10
 requirements:

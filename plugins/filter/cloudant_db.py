@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role cloudant_db to its own functions."""
+"""Filter for the functions of the cloudant_db role."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ DOCUMENTATION = r"""
 name: cloudant_db
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a database node of CouchDB or Cloudant Local
+short_description: Compute facts and findings for a database node of CouchDB or Cloudant Local
 description:
-  - Applies one of the pure functions of C(plugin_utils/_cloudant) to what the modules saw of a node and its
-    cluster.
+  - Applies one of the pure functions of C(plugin_utils/_cloudant) to module results.
   - Made for the role P(dbfleet.upgrade.cloudant_db#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -39,40 +38,28 @@ _value:
 
 FUNCTIONS = {
     "_deprecated": ("chain", "members"),
-    "_cloudant.db": (
-        "addresses",
-        "changed_security",
+    "_cloudant.db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
+    "_cloudant.db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
+    "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "placed", "ready", "setting"),
+    "_cloudant.db.detection": ("addresses", "hides_name", "kept", "looked_at", "summary"),
+    "_cloudant.db.formats": ("former_formats", "of_format", "of_new_formats", "of_written_formats", "record"),
+    "_cloudant.db.health": (
         "excused",
-        "former_formats",
-        "kept",
-        "listens_at",
-        "looked_at",
         "not_as_wanted",
         "not_serving",
-        "of_checks",
         "of_cluster",
-        "of_configuration",
-        "of_defaults",
-        "of_format",
-        "of_leaving",
-        "of_new_formats",
-        "of_start",
-        "of_weather",
-        "of_written_formats",
         "own_name",
-        "placed",
-        "preflight",
-        "proved",
-        "ready",
-        "record",
-        "setting",
+        "rejoin_errors",
         "stranded",
-        "summary",
         "tells_all",
     ),
+    "_cloudant.db.preflight": ("preflight",),
+    "_cloudant.db.verification": ("difference_message", "fingerprint", "proved", "unaccepted"),
+    "_cloudant.db.weatherreport": ("of_weather",),
     "_node.changes": ("read_note",),
     "_node.checks": ("of_way_back",),
-    "_cloudant.copies": ("compared", "counted", "gone_back", "without_baseline", "shares"),
+    "_cloudant.copies": ("compared",),
+    "_cloudant.deprecated": ("changed_security", "counted", "gone_back", "shares", "without_baseline"),
     "_cloudant.local": (
         "cut_off",
         "erlang_names",

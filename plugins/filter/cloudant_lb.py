@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role cloudant_lb to its own functions."""
+"""Filter for the functions of the cloudant_lb role."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ DOCUMENTATION = r"""
 name: cloudant_lb
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a load balancer
+short_description: Compute facts and findings for a load balancer
 description:
-  - Applies one of the pure functions of C(plugin_utils/_cloudant/lb.py) to what the modules saw of a load balancer.
+  - Applies one of the pure functions of C(plugin_utils/_cloudant/lb) to module results.
   - Made for the role P(dbfleet.upgrade.cloudant_lb#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -37,32 +37,20 @@ _value:
 """
 
 FUNCTIONS = {
-    "_cloudant.lb": (
-        "addresses_of",
-        "balancers",
+    "_cloudant.lb.detection": (
         "cloudant_release",
-        "compared",
         "configuration",
         "detected",
-        "going_on",
         "haproxy_release",
-        "holders",
-        "holds",
         "kept",
-        "last_balancer",
         "last_line",
-        "lost",
-        "mark",
-        "noted",
-        "of_packages",
-        "others",
-        "preflight",
-        "reading",
-        "serving",
+        "start_error",
         "summary",
-        "swaps",
-        "watched",
     ),
+    "_cloudant.lb.peers": ("addresses_of", "balancers", "holders", "holds", "lost", "others", "serving"),
+    "_cloudant.lb.preflight": ("going_on", "last_balancer", "of_packages", "preflight"),
+    "_cloudant.lb.records": ("compared", "mark", "noted", "swaps", "watched"),
+    "_cloudant.deprecated": ("reading",),
     "_node.changes": ("downtime",),
 }
 

@@ -9,15 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_cluster_info
-short_description: Ask every node of a Cloudant Local or Apache CouchDB cluster, and say what is wrong with it
+short_description: Check the health of a Cloudant Local or Apache CouchDB cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks each node for its own view of the cluster, and compares the views; one node's view alone cannot show a cluster that has split.
-  - Counts the copies of every range of every database that can be used, from the cluster's own map.
-  - A node that cannot be asked is a problem in the answer. Only where none can be asked does the module fail.
-  - Only reads.
+  - Compares the membership that each node reports, which reveals a split cluster, and counts the available replicas of every shard range.
+  - An unreachable node is returned as a problem. The module fails only if no node responds.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -25,7 +23,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
 options:
   nodes:
     description: The address of every member of the cluster.
@@ -34,21 +32,17 @@ options:
     required: true
     suboptions:
       host:
-        description: Name or address of the node, as seen from the host on which the module runs. Never a load balancer's.
+        description: Name or address of the node itself, not of a load balancer.
         type: str
         required: true
       port:
         description: Port of its clustered HTTP interface; O(port) if not given.
         type: int
       name:
-        description:
-          - Its Erlang name, for a release before 2.2 that does not tell it, where the host does not either.
-          - A name that the node tells goes before.
+        description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
         type: str
   members:
-    description:
-      - The Erlang names that the cluster should have, such as RV(names) of an earlier call. Others are a problem.
-      - Without it the names are not compared with any.
+    description: The expected Erlang names, such as RV(names) of an earlier call.
     type: list
     elements: str
   databases:
@@ -59,7 +53,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Look at the cluster before its first node is touched
+- name: Check the cluster
   dbfleet.upgrade.cloudant_cluster_info:
     nodes:
       - host: couchdb1.example.com
@@ -70,12 +64,12 @@ EXAMPLES = r"""
   delegate_to: localhost
   register: couchdb_before
 
-- name: Stop where something is wrong
+- name: Require a healthy cluster
   ansible.builtin.assert:
     that: couchdb_before.problems | length == 0
     fail_msg: "{{ couchdb_before.problems | map(attribute='message') | join('\n') }}"
 
-- name: See that all members are those from before, quickly
+- name: Check only the membership
   dbfleet.upgrade.cloudant_cluster_info:
     nodes: "{{ couchdb_addresses }}"
     members: "{{ couchdb_before.names }}"
@@ -87,35 +81,34 @@ EXAMPLES = r"""
 
 RETURN = r"""
 nodes:
-  description: What each node says, in the order of O(nodes). On failure too.
+  description: The state of each node, in the order of O(nodes). Also returned on failure.
   returned: always
   type: list
   elements: dict
   contains:
     host:
-      description: The address that was asked.
+      description: The node's address.
       type: str
     port:
-      description: The port that was asked.
+      description: The node's port.
       type: int
     reached:
-      description: Whether the node answered everything. What follows RV(nodes[].reason) is there only if it did.
+      description: Whether all requests succeeded. Only then are the fields after RV(nodes[].reason) present.
       type: bool
     error:
-      description: Why it did not, null if it did.
+      description: The error message, or null.
       type: str
     reason:
-      description: >-
-        The same in a word (V(credentials), V(tls), V(unreachable), V(node-down), V(not-found) or V(server)), null if it did.
+      description: The error category, as in RV(reason), or null.
       type: str
     product:
       description: V(cloudant) or V(couchdb).
       type: str
     version:
-      description: Its release. That of Cloudant Local is its vendor's.
+      description: The product version.
       type: str
     api_version:
-      description: The release of CouchDB whose API it has.
+      description: The CouchDB version in C(GET /).
       type: str
     vendor:
       description: Name of the vendor.
@@ -124,11 +117,11 @@ nodes:
       description: Identity of the server.
       type: str
     features:
-      description: What it says it can do.
+      description: The features in C(GET /).
       type: list
       elements: str
     name:
-      description: Its Erlang name; null where its release does not tell and no single member lives at this address.
+      description: The Erlang name, or null if it cannot be detected.
       type: str
     up:
       description: Status and code of C(/_up).
@@ -147,7 +140,7 @@ nodes:
       type: dict
       sample: {couchdb: null, cloudant: null}
     internal_replication_jobs:
-      description: Jobs between copies of shards that wait.
+      description: Pending internal replication jobs.
       type: int
 names:
   description: Every Erlang name that any node knows, connected or not, sorted.
@@ -156,12 +149,12 @@ names:
   elements: str
   sample: [couchdb@10.0.0.1, couchdb@10.0.0.2, couchdb@10.0.0.3]
 versions:
-  description: The hosts by release.
+  description: The hosts by version.
   returned: success
   type: dict
   sample: {3.3.3: [10.0.0.1, 10.0.0.2], 3.4.3: [10.0.0.3]}
 databases:
-  description: All databases by name, those of the system among them.
+  description: All databases, including system databases, sorted by name.
   returned: when O(databases) is true
   type: list
   elements: dict
@@ -170,14 +163,14 @@ databases:
       description: Its name.
       type: str
     n:
-      description: How many copies each range should have; the most that the map names for one of its ranges.
+      description: The replication factor, which is the largest number of replicas of any range.
       type: int
     shards:
-      description: The Erlang names of the nodes that should hold a copy, for each range.
+      description: The nodes assigned to each range.
       type: dict
       sample: {00000000-7fffffff: [couchdb@10.0.0.1, couchdb@10.0.0.2, couchdb@10.0.0.3]}
     disk_format:
-      description: The version of the format of its files (C(disk_format_version)); null where the release does not tell.
+      description: Its C(disk_format_version), or null.
       type: int
       sample: 8
     security:
@@ -192,24 +185,23 @@ problems:
   contains:
     id:
       description:
-        - V(member-unreached), a node that cannot be asked. RV(problems[].nodes) then has its host, otherwise Erlang names.
-        - V(member-down), a member that no node is connected to.
-        - V(membership-differs), nodes that see different members. A node whose cookie changed sees itself only; it looks healthy, takes
-          writes and serves stale data.
-        - V(member-count-differs), more or fewer members than O(nodes). A node that came back with another name is a member more.
-        - V(member-unknown), a connected node that is no member.
-        - V(members-changed), names other than O(members).
-        - V(name-unknown), a node of which nobody knows which member it is, by its host.
-        - V(name-repeated), one node at two addresses.
-        - V(in-maintenance), a node whose C(/_up) says maintenance_mode or nolb.
-        - V(member-not-ready), a node whose C(/_up) says anything else but ok, such as seeding.
-        - V(shard-copies-missing), ranges of which a copy is on a member that is not connected, or in maintenance.
-        - V(shard-copies-uneven), databases of which some ranges have fewer copies in the map than others.
-        - V(shard-copy-single), databases with one copy of each range, in a cluster of more than one member.
-        - V(database-unreadable), databases whose shards or C(_security) cannot be read.
+        - V(member-unreached), a node does not respond. RV(problems[].nodes) then has its host instead of its Erlang name.
+        - V(member-down), no node is connected to a member.
+        - V(membership-differs), nodes report different members, as after a change of cookie.
+        - V(member-count-differs), the number of members differs from O(nodes).
+        - V(member-unknown), a connected node is not a member.
+        - V(members-changed), the names differ from O(members).
+        - V(name-unknown), a node's Erlang name cannot be detected.
+        - V(name-repeated), two addresses lead to one node.
+        - V(in-maintenance), C(/_up) returns maintenance_mode or nolb.
+        - V(member-not-ready), C(/_up) returns another status, such as seeding.
+        - V(shard-copies-missing), replicas are on a member that is down or in maintenance mode.
+        - V(shard-copies-uneven), some ranges have fewer replicas than others.
+        - V(shard-copy-single), a database in a cluster has only one replica.
+        - V(database-unreadable), shards or C(_security) cannot be read.
       type: str
     message:
-      description: The same as sentences, with what to do.
+      description: The problem and its remedy.
       type: str
     nodes:
       description: The members it is about.
@@ -220,8 +212,7 @@ problems:
       type: list
       elements: str
 reason:
-  description:
-    - Why the first node could not be asked (V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server)).
+  description: V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server).
   returned: failure
   type: str
 """

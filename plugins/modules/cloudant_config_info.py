@@ -14,20 +14,20 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs on a node, and reads the ini files in the order in which the server does, of which a later one wins, and C(vm.args).
-  - They hold secrets, so use C(no_log) for the task.
+  - Runs on a node, and reads C(vm.args) and the ini files in order of increasing precedence.
+  - The files hold secrets, so set C(no_log) on the task.
 options:
   etc_dir:
-    description: Folder with C(default.ini), C(local.ini) and C(vm.args).
+    description: The configuration directory.
     type: path
     default: /opt/couchdb/etc
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
   diff_mode:
     support: none
-    description: Changes nothing, so there is no difference to show.
+    description: Changes nothing.
 notes:
   - Needs nothing but Python on the node.
 seealso:
@@ -41,14 +41,14 @@ EXAMPLES = r"""
   register: configuration
   no_log: true
 
-- name: Show which file a change made over HTTP is written to
+- name: Show the file that the configuration API writes to
   ansible.builtin.debug:
     var: configuration.files[-1].path
 """
 
 RETURN = r"""
 files:
-  description: The ini files that are there, the one that wins last.
+  description: The ini files, in order of increasing precedence.
   returned: success
   type: list
   elements: dict

@@ -9,22 +9,17 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_install
-short_description: Replace the release of Cloudant Local on a node
+short_description: Upgrade Cloudant Local on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Uninstalls the release of Cloudant Local on one node, runs the installer of a newer one, and carries the configuration over. The data
-    stay where they are.
-  - "The configuration is kept first. CAST is given users, cookie, uuid, quorum and secret of a database node as they were, or
-    statistics user and servers of a load balancer node."
-  - A database node comes back as the member that it was, and in maintenance. What else C(local.ini) had is merged into the new one, and
-    kept files that are gone are put back; C(default.ini) and C(default.d) are the new release's. The node is stopped meanwhile; take it out
-    of service before.
-  - A load balancer node gets its own C(haproxy.cfg) back, if its HAProxy takes it. The one that CAST made stays beside it.
-  - "A call that was cut off, or failed, is called again with the same O(id): it goes on from there. A second call waits for a first that
-    still runs."
-  - There is no way back to the former release.
+  - Backs up the configuration, uninstalls Cloudant Local, runs the new installer and restores the configuration. The data stays in place.
+    There is no rollback.
+  - A database node keeps its users, cookie, uuid, quorum and secret, and starts in maintenance mode. Its other C(local.ini) settings are
+    merged and missing files restored; C(default.ini) and C(default.d) are replaced. Take the node out of service first.
+  - A load balancer keeps its C(haproxy.cfg) if the new HAProxy accepts it. The file that CAST generates is saved next to it.
+  - After a failure or interruption, call the module with the same O(id) to resume. It waits for a call that is still running.
 options:
   kind:
     description: V(db) for a database node, V(lb) for a load balancer node. A node that is both is refused.
@@ -32,7 +27,7 @@ options:
     choices: [db, lb]
     required: true
   version:
-    description: The vendor's release that O(installer) brings.
+    description: The Cloudant Local version that O(installer) installs.
     type: str
     required: true
   installer:
@@ -45,12 +40,11 @@ options:
     required: true
   state_dir:
     description:
-      - Folder for copies, how far the change is (C(installer.json)) and what its commands print (C(installer.log)).
-        Only root can read it.
+      - Directory for the backup, the progress (C(installer.json)) and command output (C(installer.log)). Readable by root only.
     type: path
     default: /var/lib/dbfleet
   cast_path:
-    description: Where C(cast) lies on the node.
+    description: Path of C(cast) on the node.
     type: path
     default: /opt/cloudant/bin/cast
   user:
@@ -58,16 +52,16 @@ options:
     type: str
     default: cloudant
   timeout:
-    description: Seconds for one command, and for the end of another call or of a command that a former call left running.
+    description: Timeout in seconds for each command, and for an earlier call that is still running.
     type: int
     default: 1800
 attributes:
   check_mode:
     support: full
-    description: Checks what is checked beforehand, predicts C(changed) and RV(steps), and changes nothing.
+    description: Runs the checks, and predicts C(changed) and RV(steps).
   diff_mode:
     support: none
-    description: What was kept and what is new are both on the node.
+    description: The old and the new configuration are both on the node.
   platform:
     support: full
     platforms: posix
@@ -86,7 +80,7 @@ EXAMPLES = r"""
     id: cloudant-1.0.0.5-1.1.0
   become: true
 
-- name: Upgrade a load balancer node whose address is elsewhere
+- name: Upgrade a load balancer after failover
   dbfleet.upgrade.cloudant_install:
     kind: lb
     version: 1.1.0
@@ -97,17 +91,17 @@ EXAMPLES = r"""
 
 RETURN = r"""
 version:
-  description: The release that is installed; in check mode the one that would be.
+  description: The installed version.
   returned: success
   type: str
   sample: 1.1.0
 former:
-  description: The release before. Null where a former call left nothing that tells it.
+  description: The previous version, or null if unknown.
   returned: success
   type: str
   sample: 1.0.0.5
 kept:
-  description: Folder of the copies. In check mode, and where nothing was to be done, the folder where they would be.
+  description: Directory of the configuration backup.
   returned: always
   type: str
   sample: /var/lib/dbfleet/backup/cloudant-1.0.0.5-1.1.0/cloudant
@@ -117,7 +111,7 @@ steps:
   type: list
   elements: str
 notes:
-  description: What a person may want to look at.
+  description: Things to review.
   returned: success
   type: list
   elements: str
@@ -130,17 +124,17 @@ downtime:
   type: float
   sample: 12.4
 stopped:
-  description: Whether the node is without a running product.
+  description: Whether the server is down.
   returned: failure
   type: bool
 reason:
   description:
-    - V(installer), it is not there, is no program, or brought another release; V(package), the product of this kind is not installed, is
-      newer, or is not alone; V(name), the host's name makes another Erlang name; V(credentials), a password is not hashed, or there is
-      no cookie; V(config), a file is missing or cannot be understood; V(unfinished), another change was cut off.
-    - V(copies), the kept files are missing; V(command), a command failed; V(processes), some do not end; V(busy), another call or command
-      still runs; V(identity), CAST gave the node another name or cookie; V(haproxy), HAProxy does not take the kept file;
-      V(maintenance), the node is not in maintenance; V(system), the operating system refused something.
+    - V(installer), it is missing, invalid or of another version; V(package), the product is missing or newer, or both kinds are
+      installed; V(name), the host name gives another Erlang name; V(credentials), a password is not hashed or the cookie is missing;
+      V(config), a file is missing or invalid; V(unfinished), another change was interrupted.
+    - V(copies), the backup is missing; V(command), a command failed; V(processes), processes did not exit; V(busy), another call is
+      running; V(identity), CAST changed the name or cookie; V(haproxy), HAProxy rejects the configuration; V(maintenance), the node is
+      not in maintenance mode; V(system), an operating system error.
   returned: failure
   type: str
 """

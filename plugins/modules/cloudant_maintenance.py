@@ -9,19 +9,16 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_maintenance
-short_description: Take a node of Cloudant Local or Apache CouchDB out of service and back
+short_description: Set maintenance mode on a Cloudant Local or Apache CouchDB node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Sets the flag C(maintenance_mode) of one node, and waits until those who ask the node have seen the effect.
-  - What counts is what C(/_up) says. The flag alone proves nothing; in a section that the release does not read it has no effect.
-  - "V(enabled): the node answers no part of the cluster's requests, and C(/_up) says so to load balancers. Copies of its shards on other
-    nodes go on to be brought to it. A request that is sent to it directly is still answered."
-  - "V(nolb): only C(/_up) changes; the node goes on to answer the cluster's requests."
-  - "V(disabled): a normal node. Do not bring a node back before it has caught up, or it serves what it has."
-  - Never have two nodes of a cluster in maintenance. With two of three, writes are accepted by one node only; with all, nothing can be
-    read.
+  - Sets C(maintenance_mode) on one node, and waits until its C(/_up), its peers and the load balancers show the effect.
+  - With V(enabled), the node's shards serve no requests and C(/_up) returns 404. Internal replication continues, and the node still
+    coordinates requests sent directly to it. With V(nolb), only C(/_up) changes.
+  - Let a node catch up before you set V(disabled), or it serves stale data.
+  - Keep at most one node of a cluster in maintenance mode. With two of three, writes reach only one replica.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -30,50 +27,46 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads the present state, and predicts the new one. Waits for nothing. What would stop the module is a failure here too.
+    description: Runs the checks and predicts the new state, without waiting.
   diff_mode:
     support: full
     description: Status of C(/_up) and flag, before and after.
 options:
   state:
     description:
-      - The state to bring about.
-      - For V(disabled) the flag is set to C(false) and not removed. CouchDB writes it to the last of its configuration files, so that
-        C(true) in an earlier one does not come back with the next start, as it would if the flag were only removed.
+      - The desired state.
+      - V(disabled) sets the flag to C(false) instead of removing it, so that C(true) in an earlier ini file cannot take effect after a
+        restart.
     type: str
     choices: [enabled, disabled, nolb]
     required: true
   node:
     description:
-      - Erlang name of the node whose flag is set. By default that of the node at O(host), which is found.
-      - With O(host) and O(port) those of another member, the flag is set through that one, for a node that can not be reached
-        otherwise. O(up) then has to be the address of the node itself.
-      - Needed with a release before 2.2 that does not tell its name, where no single member's host is O(host), and for O(observers) with
-        O(via=cast).
+      - Erlang name of the node. Defaults to the node at O(host).
+      - To set the flag through a peer, point O(host) at the peer and O(up) at the node itself.
+      - Required if the name cannot be detected, as before CouchDB 2.2, and for O(observers) with O(via=cast).
     type: str
   via:
     description:
-      - How the flag is set.
-      - V(http), as a value of the node's configuration. Needs O(username) and O(password).
-      - V(cast), with Cloudant's command. The module has to run on the node, as root. C(requests) is then needed for O(observers) and
-        O(balancers) only.
+      - V(http) uses the configuration API, and needs O(username) and O(password).
+      - V(cast) uses Cloudant's command, and must run on the node as root.
     type: str
     choices: [http, cast]
     default: http
   cast_path:
-    description: Where C(cast) lies on the node.
+    description: Path of C(cast) on the node.
     type: path
     default: /opt/cloudant/bin/cast
   section:
     description:
-      - Section of the configuration, with O(via=http).
-      - V(auto) takes the one in which the flag is found, else V(couchdb). If C(/_up) does not follow within five seconds, the flag is put
-        back as it was, and the other section is tried.
+      - The ini section, with O(via=http).
+      - V(auto) uses the section that has the flag, or else V(couchdb). If C(/_up) does not change within five seconds, it restores the
+        flag and tries the other section.
     type: str
     choices: [auto, couchdb, cloudant]
     default: auto
   up:
-    description: The address whose C(/_up) is judged, where it is not O(host) and O(port).
+    description: The address for C(/_up), if it differs from O(host) and O(port).
     type: dict
     suboptions:
       host:
@@ -84,7 +77,7 @@ options:
         description: Its port; O(port) if not given.
         type: int
   observers:
-    description: Other members, that have to see the flag of the node over their own connection to it.
+    description: Peers that must see the node's flag.
     type: list
     elements: dict
     default: []
@@ -98,9 +91,8 @@ options:
         type: int
   balancers:
     description:
-      - Statistics pages of every HAProxy in front of the node, that have to show its server out of service, or UP when it comes back.
-      - Out is C(NOLB) with the answer 404, and C(DOWN) with the same answer, which HAProxy shows after the node was restarted in
-        maintenance.
+      - Statistics pages of the HAProxy instances that must show the node as out of rotation, or as UP for V(disabled).
+      - Out of rotation is C(NOLB), or C(DOWN) after a restart in maintenance mode.
     type: list
     elements: dict
     default: []
@@ -128,41 +120,33 @@ options:
         type: path
   server:
     description:
-      - Names that the node's server may have in O(balancers), or its address there, with or without a port, if that is not the one at
-        which the node is asked.
-      - The server is the one at the node's address. HAProxy shows addresses with C(stats show-legends) only; where it does not, the one
-        with one of these names, or with that of the Erlang node's host.
+      - Possible names of the node's server in O(balancers), or its address there, with an optional port.
+      - Servers are matched by address if HAProxy has C(stats show-legends), and otherwise by these names or the Erlang host name.
     type: list
     elements: str
     default: []
   wait:
     description:
-      - Seconds until the effect has to be seen by all. A balancer sees it with its next checks.
-      - After that the module fails with what each saw last. The flag then stays as it was set; a node in maintenance is safe.
-      - A node is not taken out of service at all where one of O(observers) or O(balancers) cannot be asked beforehand, or where HAProxy
-        only looks whether the port is open.
-      - With O(state=enabled), O(balancers) have to let go of the node while it still serves (V(nolb)). Where one does not, for it checks
-        C(/) and not C(/_up), the flag is put back as it was.
+      - Seconds to wait for the effect. After that the module fails, and the flag stays set.
+      - The node is not taken out of service if a peer or balancer is unreachable, or if HAProxy only checks the TCP port.
+      - With O(state=enabled), the node is first drained with V(nolb). If a balancer keeps it in rotation, the flag is restored.
     type: int
     default: 60
   interval:
-    description: Seconds between two looks.
+    description: Seconds between polls.
     type: float
     default: 1.0
 seealso:
   - module: dbfleet.upgrade.cloudant_cluster_info
   - module: dbfleet.upgrade.haproxy_info
 notes:
-  - A restarted node comes back in maintenance by itself, because the flag is written to its configuration, unless that file is replaced
-    meanwhile.
-  - Where the node cannot write its configuration, because that is the file of a tool such as Puppet, the flag is set until the next start
-    only, and RV(persistent) is false.
-  - The flag of a node is read from its memory. One that somebody set with C(X-Couch-Persist:false) looks the same, and is lost with a
-    restart.
+  - The flag is written to the last ini file, so it survives a restart unless that file is replaced.
+  - If CouchDB cannot write the file, the flag lasts until the next start and RV(persistent) is false.
+  - The flag is read from memory, so one set with C(X-Couch-Persist:false) looks like a persistent one.
 """
 
 EXAMPLES = r"""
-- name: Take the node out of service, seen by a peer and the load balancer
+- name: Enable maintenance mode, and wait for a peer and the load balancer
   dbfleet.upgrade.cloudant_maintenance:
     state: enabled
     host: couchdb1.example.com
@@ -178,7 +162,7 @@ EXAMPLES = r"""
     server: couchdb1
   delegate_to: localhost
 
-- name: Bring it back
+- name: Disable maintenance mode
   dbfleet.upgrade.cloudant_maintenance:
     state: disabled
     host: couchdb1.example.com
@@ -186,7 +170,7 @@ EXAMPLES = r"""
     password: "{{ couchdb_admin_password }}"
   delegate_to: localhost
 
-- name: Bring a node back through a peer
+- name: Disable maintenance mode through a peer
   dbfleet.upgrade.cloudant_maintenance:
     state: disabled
     node: couchdb@couchdb1.example.com
@@ -197,7 +181,7 @@ EXAMPLES = r"""
     password: "{{ couchdb_admin_password }}"
   delegate_to: localhost
 
-- name: Take a node of Cloudant Local out of service, with its own command
+- name: Enable maintenance mode with CAST
   dbfleet.upgrade.cloudant_maintenance:
     state: enabled
     via: cast
@@ -206,22 +190,22 @@ EXAMPLES = r"""
 
 RETURN = r"""
 before:
-  description: The node before. On failure too, where it was read.
+  description: The previous state. Also returned on failure if it was read.
   returned: success
   type: dict
   contains:
     status:
-      description: What C(/_up) said; null where the node did not answer and its flag was read through a peer.
+      description: Status of C(/_up), or null if the flag was read through a peer and the node did not respond.
       type: str
     code:
-      description: Its status of HTTP.
+      description: The HTTP status code.
       type: int
     flag:
       description: The flag in each section, null where it was not set. With O(via=cast) what C(cast) says, V(IN) or V(OUT).
       type: dict
   sample: {status: ok, code: 200, flag: {couchdb: null, cloudant: null}}
 after:
-  description: The same afterwards. In check mode what it would be.
+  description: The new state, predicted in check mode.
   returned: success
   type: dict
   sample: {status: maintenance_mode, code: 404, flag: {couchdb: "true", cloudant: null}}
@@ -237,15 +221,15 @@ persistent:
   returned: success
   type: bool
 seen:
-  description: What each saw last, in check mode before any change. On failure too, with the reason V(not-seen).
+  description: The last observations. Also returned with the reason V(not-seen).
   returned: success
   type: dict
   contains:
     node:
-      description: Status of C(/_up); null where the node did not answer.
+      description: Status of C(/_up), or null if the node did not respond.
       type: str
     peers:
-      description: Host, port and RV(before.flag) as each of O(observers) sees it; error instead of a flag where it could not be asked.
+      description: Host, port, and the flag or an error, for each of O(observers).
       type: list
       elements: dict
       sample: [{host: couchdb2.example.com, port: 5984, flag: {couchdb: "true", cloudant: null}, error: null}]
@@ -262,17 +246,16 @@ seen:
           check_code: 404
           error: null
 seconds:
-  description: From the change until all had seen it. Not a part of the state; 0 in check mode.
+  description: Seconds until the change was visible everywhere; 0 in check mode.
   returned: success
   type: float
   sample: 2.113
 reason:
   description:
-    - V(no-effect), C(/_up) did not follow the flag, which was put back as it was; V(not-seen), not everybody saw it in time, and the flag
-      stays set, or was put back if it is a balancer that does not let go; V(check), HAProxy does not ask the node whether it serves;
-      V(name), the Erlang name of the node is not known, or another node answers at O(up); V(cast), the command failed.
-    - V(backend) or V(match), HAProxy has no such backend, or no single server is the node.
-    - V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server), a node or page could not be asked.
+    - V(no-effect), C(/_up) did not change and the flag was restored; V(not-seen), O(wait) expired; V(check), HAProxy has no HTTP health
+      check; V(name), the Erlang name is unknown or another node responds at O(up); V(cast), the command failed.
+    - V(backend) or V(match), HAProxy has no such backend or no unique server for the node.
+    - V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server), a request failed.
   returned: failure
   type: str
 """

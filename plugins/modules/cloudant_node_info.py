@@ -9,12 +9,12 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_node_info
-short_description: Show release, name and maintenance of a node of Cloudant Local or Apache CouchDB
+short_description: Read the version, name and state of a Cloudant Local or Apache CouchDB node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks one node of Cloudant Local, or of Apache CouchDB 2 or 3, over HTTP. Only reads.
+  - Queries one node of Cloudant Local or Apache CouchDB 2 or 3 over HTTP.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -23,30 +23,27 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
 options:
   name:
-    description:
-      - Erlang name of the node, for a release before 2.2 that does not tell it, where no single member's host is O(host).
-      - A name that the node tells, or that its host does, goes before.
+    description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
     type: str
   gather:
-    description:
-      - What to ask for. The release (V(version)) is always returned. It and V(up) need no credentials; the others need an administrator's.
+    description: What to read. V(version) is always returned. All but V(version) and V(up) need an administrator.
     type: list
     elements: str
-    choices: [version, up, name, membership, maintenance, replication, databases]
+    choices: [version, up, name, membership, maintenance, replication, databases, javascript]
     default: [version, up, name, membership, maintenance, replication]
 """
 
 EXAMPLES = r"""
-- name: See which release answers, and whether a load balancer would use it
+- name: Read the version and health
   dbfleet.upgrade.cloudant_node_info:
     host: "{{ ansible_host }}"
     gather: [version, up]
   delegate_to: localhost
 
-- name: See all of a node
+- name: Read details as an administrator
   dbfleet.upgrade.cloudant_node_info:
     host: "{{ ansible_host }}"
     username: admin
@@ -63,28 +60,27 @@ product:
   type: str
   sample: couchdb
 version:
-  description:
-    - The release. That of Cloudant Local is its vendor's; Cloudant Local 1.1.0 calls its API 2.0.0.
+  description: The product version. For Cloudant Local it differs from RV(api_version).
   returned: success
   type: str
   sample: 3.4.3
 api_version:
-  description: The release of CouchDB whose API the node has, as C(GET /) says.
+  description: The CouchDB version in C(GET /).
   returned: success
   type: str
   sample: 3.4.3
 vendor:
-  description: Name of the vendor; null where the node does not tell.
+  description: Name of the vendor, or null.
   returned: success
   type: str
   sample: The Apache Software Foundation
 uuid:
-  description: Identity of the server, which the nodes of a cluster should share; null where the node does not tell.
+  description: The server's uuid; null before CouchDB 2.3.
   returned: success
   type: str
   sample: 0000000000000000000000000000000a
 features:
-  description: What the node says it can do.
+  description: The features in C(GET /).
   returned: success
   type: list
   elements: str
@@ -100,13 +96,10 @@ up:
           still copies from its seeds.
       type: str
     code:
-      description: Status of HTTP, 200 for V(ok) and 404 for the others.
+      description: HTTP status, 200 for V(ok) and otherwise 404.
       type: int
 name:
-  description:
-    - Erlang name of the node that answers.
-    - Releases before 2.2 (Cloudant Local 1.1.0 among them) do not tell it. There it is the one member whose host is O(host), and O(name)
-      where no single member is.
+  description: The Erlang name. Before CouchDB 2.2 it is that of the only member at O(host), or else O(name).
   returned: when O(gather) has V(name), V(maintenance) or V(replication)
   type: str
   sample: couchdb@10.0.0.1
@@ -125,26 +118,28 @@ membership:
       elements: str
 maintenance:
   description:
-    - The key C(maintenance_mode) in each of the sections in which releases and documents have it, null where it is not set.
-    - The key tells what was set, RV(up) what it does. Apache CouchDB reads the section C(couchdb).
-    - Null as a whole where the name is not known, or the release has no C(/_node).
+    - The value of C(maintenance_mode) by ini section, null if unset. Apache CouchDB reads C(couchdb). RV(up) shows the effect.
+    - Null if the name is unknown or the version has no C(/_node).
   returned: when O(gather) has V(maintenance)
   type: dict
   sample: {couchdb: "true", cloudant: null}
 internal_replication_jobs:
   description:
-    - Jobs between copies of shards that wait. 0 is needed before a node may leave maintenance, but proves nothing; a node that came back is
-      stale for a while with 0 jobs everywhere.
-    - Null where the name is not known, or the release has no C(/_node).
+    - Pending internal replication jobs. A restarted node can be stale with 0 jobs.
+    - Null if the name is unknown or the version has no C(/_node).
   returned: when O(gather) has V(replication)
   type: int
+javascript_engine:
+  description: The JavaScript engine; null for CouchDB 3.0 and 3.1, which do not report it.
+  returned: when O(gather) has V(javascript)
+  type: str
+  sample: spidermonkey 91
 database_count:
-  description: Number of databases, those of the system among them.
+  description: Number of databases, including system databases.
   returned: when O(gather) has V(databases)
   type: int
 reason:
-  description:
-    - Why the node could not be asked (V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server)).
+  description: V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server).
   returned: failure
   type: str
 """
@@ -163,7 +158,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 GATHER = {
     "type": "list",
     "elements": "str",
-    "choices": ["version", "up", "name", "membership", "maintenance", "replication", "databases"],
+    "choices": ["version", "up", "name", "membership", "maintenance", "replication", "databases", "javascript"],
     "default": ["version", "up", "name", "membership", "maintenance", "replication"],
 }
 SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, name={"type": "str"})}

@@ -14,27 +14,18 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Waits until the copies of the shards that a node holds have all that the copies on other nodes have, and the other way round. A node
-    that leaves maintenance before serves stale data.
-  - The number of internal replication jobs cannot tell. It is 0 on all nodes while a node is down, and may be 0 right after its start
-    while it lacks thousands of changes. Numbers of documents cannot tell either, for updates do not change them.
-  - So the copies are asked themselves. Each keeps, in its C(_local/shard-sync-) documents, up to which of its update sequences it has been
-    pushed to each other copy. This is compared with the sequence of the last change of a document, for every database, range and ordered
-    pair of copies.
-  - Writes may go on. The sequences of all copies are noted at first, and their checkpoints read afterwards, until they are at or after the
-    noted ones. This proves that all that was written before the note has arrived. Where that takes longer than O(wait), the sequences are
-    noted anew, until the proof is no older than that (RV(lag)).
-  - What is written after the note is on its way like any other write. A node out of maintenance gets it at once from the node that
-    coordinates the write, a node in maintenance by the next push, which a real cluster begins five seconds after the write.
-  - Both ends of a pair keep the checkpoint, and the lower one counts, from which the next push begins. Only checkpoints between these two
-    files on these two nodes count. So a copy that was lost and made anew is behind, and a copy from a backup too.
-  - Counts as caught up when all pairs are, no node has internal replication jobs, and all nodes know the same databases with the same
-    shards.
-  - Copies that lag are told to push at once (C(/{db}/_sync_shards)) where the release has it (2.3.1). Some releases sync an idle database
-    only when it is written to. This does nothing that the cluster would not do by itself, so the module never reports a change.
-  - Shows how far it is, in a line for every O(wait) seconds.
-  - A member that is down, not connected, or in maintenance (other than O(node)) is a failure at once. So is a range without copies, or
-    with a copy on a node that is no member, and when there is no pair at all to compare, though there are databases.
+  - Waits until a node's shard replicas and their peers have each other's changes. A node that leaves maintenance mode earlier serves
+    stale data.
+  - Job counts and document counts cannot show this. The module records every replica's update sequence, then polls the
+    C(_local/shard-sync-) checkpoints until they reach it, for each database, range and ordered pair of replicas.
+  - Clients may keep writing, and creating and deleting databases. After O(wait) seconds the sequences are recorded again, which bounds
+    RV(lag).
+  - Both replicas store the checkpoint, and the lower one counts. Checkpoints belong to specific files, so a recreated or restored replica
+    is behind.
+  - The node has caught up when all pairs have, no internal replication jobs are pending, and all nodes have the same shard maps.
+  - From CouchDB 2.3.1, lagging databases are synced with C(/{db}/_sync_shards). This is not reported as a change.
+  - Fails at once if a member is down, disconnected or in maintenance mode (except O(node)), if a range has no replica or one on a
+    non-member, or if databases exist but none has two replicas.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -43,7 +34,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Looks once, tells no copy to push, and returns the present state, which is no failure whatever it is.
+    description: Returns the current state, without waiting or starting a sync.
 options:
   nodes:
     description: The address of every member of the cluster.
@@ -52,60 +43,54 @@ options:
     required: true
     suboptions:
       host:
-        description: Name or address of the node, as seen from the host on which the module runs. Never a load balancer's.
+        description: Name or address of the node itself, not of a load balancer.
         type: str
         required: true
       port:
         description: Port of its clustered HTTP interface; O(port) if not given.
         type: int
       name:
-        description:
-          - Its Erlang name, for a release before 2.2 that does not tell it, where the host does not either.
-          - A name that the node tells goes before.
+        description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
         type: str
   node:
     description:
-      - Erlang name of the node that is to catch up. Only its own copies are compared with those of the others, in both directions.
-      - It may be in maintenance, and has to be, if it shall not serve stale data meanwhile. Any other member may not.
-      - Without it, the copies of all nodes are compared with each other, and no member may be in maintenance.
+      - Erlang name of the node that must catch up. Only this node may be in maintenance mode.
+      - If omitted, all replicas are compared.
     type: str
   all_pairs:
-    description: Whether to compare the copies of the other nodes with each other too.
+    description: Whether to also compare the other nodes with each other.
     type: bool
     default: false
   databases:
-    description: The databases to compare. Without it, all, those of the system among them.
+    description: The databases to compare. Defaults to all, including system databases.
     type: list
     elements: str
   limit:
-    description: Seconds after which the module fails, with what it saw last.
+    description: Timeout in seconds.
     type: int
     default: 3600
   wait:
     description:
-      - Seconds after which the sequences are noted anew, and progress is shown.
-      - Under load this has to be longer than a change takes to arrive, or nothing ever counts as caught up. A push begins five seconds
-        after the write (C([mem3] sync_delay)).
+      - Seconds after which the sequences are recorded again and progress is shown.
+      - Under load this must exceed the replication delay (C([mem3] sync_delay), five seconds by default).
     type: int
     default: 20
   interval:
-    description: Seconds between two looks, but at least three times as long as a look takes.
+    description: Seconds between polls, but at least three times the duration of a poll.
     type: float
     default: 2.0
 notes:
-  - Asks every node at its own address, all of them at the same time, one request after the other on a kept connection. A look makes two
-    requests for each copy of a shard, one more for each that is behind and has changed, and about six for each node.
-  - Releases before 3 tell of their copies at O(node_local_port) only, which they open to the node itself unless C([httpd] bind_address)
-    says otherwise. The host on which the module runs has to reach that port of all nodes, so open it to that host alone, or wait without
-    this module.
-  - Releases before 2.0 do not tell their jobs, which are then null, and the copies decide alone.
+  - Nodes are queried in parallel. A poll takes two requests per replica, one more per lagging replica, and about six per node.
+  - Before 3.0, shards are exposed only on O(node_local_port), which listens on loopback by default. Use
+    M(dbfleet.upgrade.cloudant_copies_info) there.
+  - Before 2.0, job counts are null and only the checkpoints count.
 seealso:
   - module: dbfleet.upgrade.cloudant_cluster_info
   - module: dbfleet.upgrade.cloudant_maintenance
 """
 
 EXAMPLES = r"""
-- name: Wait until the upgraded node has caught up, before it leaves maintenance
+- name: Wait until the upgraded node has caught up
   dbfleet.upgrade.cloudant_sync:
     nodes:
       - host: couchdb1.example.com
@@ -116,7 +101,7 @@ EXAMPLES = r"""
     password: "{{ couchdb_admin_password }}"
   delegate_to: localhost
 
-- name: See whether all copies are equal before the first node is touched
+- name: Wait until all replicas are in sync
   dbfleet.upgrade.cloudant_sync:
     nodes: "{{ couchdb_addresses }}"
     limit: 300
@@ -124,7 +109,7 @@ EXAMPLES = r"""
     password: "{{ couchdb_admin_password }}"
   delegate_to: localhost
 
-- name: Look at two databases without waiting
+- name: Check two databases without waiting
   dbfleet.upgrade.cloudant_sync:
     nodes: "{{ couchdb_addresses }}"
     databases: [orders, _users]
@@ -141,12 +126,12 @@ in_sync:
   returned: when the cluster could be asked
   type: bool
 pairs:
-  description: Ordered pairs of copies that have caught up, and all that were compared.
+  description: The numbers of ordered replica pairs that have caught up and that were compared.
   returned: when the cluster could be asked
   type: dict
   sample: {done: 118, total: 120}
 pending:
-  description: The update sequences that the pairs are behind, added up. As a document that changed twice counts once, fewer may arrive.
+  description: The total lag in update sequences.
   returned: when the cluster could be asked
   type: int
   sample: 2304
@@ -170,23 +155,23 @@ behind:
       description: Erlang name of the node that lacks it.
       type: str
     at:
-      description: Sequence of the source up to which it has been pushed; null when one of the two copies is not there.
+      description: The source sequence that has been replicated, or null if a replica is missing.
       type: int
     wanted:
-      description: Sequence of the source when it was noted, or that of the last change of a document where it is lower.
+      description: The source sequence to reach.
       type: int
 differing_maps:
-  description: Databases that not all nodes know, or not with the same shards. A node that was away learns of them after its start.
+  description: Databases whose shard maps differ between nodes.
   returned: when the cluster could be asked
   type: list
   elements: str
 jobs:
-  description: Changes in waiting internal replication jobs, by Erlang name. 0 does not prove that there is nothing to do.
+  description: Changes in pending internal replication jobs, by Erlang name. 0 does not imply that replicas are in sync.
   returned: when the cluster could be asked
   type: dict
   sample: {couchdb@10.0.0.1: 0, couchdb@10.0.0.2: 0, couchdb@10.0.0.3: 12}
 lag:
-  description: All that was written until so many seconds before the end has arrived, if RV(in_sync).
+  description: With RV(in_sync), every write older than this many seconds has been replicated.
   returned: when the cluster could be asked
   type: float
 seconds:
@@ -204,9 +189,8 @@ problems:
   elements: dict
 reason:
   description:
-    - V(behind) when O(limit) was reached, V(members) when the cluster is not whole, V(shards) when there is nothing to compare or copies
-      are where they cannot be.
-    - Otherwise why a node could not be asked, see the notes.
+    - V(behind) at O(limit), V(members) for an unhealthy cluster, V(shards) for an invalid shard map or nothing to compare, or a request
+      error (see the notes).
   returned: failure
   type: str
 """

@@ -9,43 +9,34 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: haproxy_info
-short_description: Show the backends of an HAProxy, and which servers are given requests
+short_description: Read the status of HAProxy's backends and servers
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads the statistics of an HAProxy as CSV, from its page or from its socket. Only reads.
-  - Works with HAProxy 1.4 and later. What a release does not tell is null.
-  - HAProxy sees a change after the next checks of a server only. Ask until the state is there (C(until)), never once.
+  - Reads HAProxy's CSV statistics from its statistics page or socket.
+  - Supports HAProxy 1.4 and later. Values that a version lacks are null.
+  - A status changes only after the next health checks, so poll with C(until).
 extends_documentation_fragment:
   - dbfleet.upgrade.haproxy
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
 options:
   backend:
-    description:
-      - The only backend to show. It is a failure if HAProxy does not show it.
-      - Without it, all are shown.
+    description: Return only this backend, which must exist.
     type: str
 notes:
-  - Addresses of servers are shown since HAProxy 1.7, by a page with C(stats show-legends) and by a socket of level C(operator) or C(admin).
-    C(stats admin) and C(stats auth) do not bring them.
-  - Counters are those since HAProxy was started, and begin at 0 again after a reload.
-    A reading of a page is itself one of the requests that its frontend counts, but not one of a backend's.
-  - >-
-    A failure returns RV(ignore:reason), so that a play can decide without reading prose.
-    V(credentials) means that the page asks for another user or password;
-    V(tls) that the certificate is not trusted, has expired or belongs to another name;
-    V(unreachable) that nobody answers in time;
-    V(backend) that O(backend) does not exist;
-    V(server) that the answer is no CSV of HAProxy.
+  - Server addresses need HAProxy 1.7, and C(stats show-legends) or a socket of level C(operator) or C(admin).
+  - A reload resets the counters. Reading the page counts as a frontend request, but not as a backend request.
+  - A failure returns RV(ignore:reason), which is V(credentials), V(tls), V(unreachable), V(backend) for an unknown backend, or V(server)
+    for an invalid response.
 """
 
 EXAMPLES = r"""
-- name: See which servers of a backend take requests
+- name: Read the servers of a backend
   dbfleet.upgrade.haproxy_info:
     url: http://lb1:8404/_haproxy_stats
     username: haproxy_stat
@@ -160,7 +151,7 @@ frontends:
       description: Requests since the start; sessions for a frontend in TCP mode.
       type: int
 reason:
-  description: Why HAProxy could not be asked.
+  description: Why the request failed.
   returned: failure
   type: str
 """

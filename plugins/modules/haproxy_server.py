@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: haproxy_server
-short_description: Take a server of an HAProxy out of service, and put it back
+short_description: Set the administrative state of an HAProxy server
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -23,13 +23,13 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says whether the state would change, and refuses what would be refused, a page that allows no changes too.
+    description: Predicts the change, and checks that the page or socket allows it.
 options:
   state:
     description:
-      - V(ready), the server is given requests while its checks pass.
-      - V(drain), it is given no new requests, and its checks go on. Clients that are bound to it by a cookie or a table still come.
-      - V(maint), it is given no requests at all, and is not checked.
+      - V(ready) sends requests to the server while its health checks pass.
+      - V(drain) sends only sticky sessions, and keeps checking.
+      - V(maint) stops requests and health checks.
     type: str
     choices: [ready, drain, maint]
     required: true
@@ -39,8 +39,8 @@ options:
     required: true
   server:
     description:
-      - Names that the server may have, the first of them or its address.
-      - Where HAProxy shows addresses, the server at that address is meant, else the one with one of these names. It has to be exactly one.
+      - Possible names of the server. The first may be its address, which takes precedence if HAProxy shows addresses. Exactly one server
+        must match.
     type: list
     elements: str
     required: true
@@ -60,7 +60,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Send no more requests to a server, and wait until it has answered those that it has
+- name: Drain a server and wait for its sessions to end
   dbfleet.upgrade.haproxy_server:
     url: http://lb1:8404/_haproxy_stats
     username: haproxy_stat
@@ -71,7 +71,7 @@ EXAMPLES = r"""
     wait: 60
   delegate_to: localhost
 
-- name: Put it back
+- name: Return the server to rotation
   dbfleet.upgrade.haproxy_server:
     socket: /run/haproxy/admin.sock
     backend: influxdb
@@ -82,7 +82,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 former:
-  description: The state before. Null where HAProxy does not tell, because the server is C(DOWN) or C(NOLB).
+  description: The previous state, or null if the server is C(DOWN) or C(NOLB), which hides it.
   returned: success
   type: str
   sample: ready

@@ -288,17 +288,17 @@ def test_a_node_that_is_down_keeps_all_others_in_service(three: Cluster) -> None
 
 
 MARKS = [
-    pytest.param(task("cloudant_db", "Note what has to be the same afterwards"), id="backup"),
-    pytest.param(task("cloudant_db", "Forget what it held when it left before"), id="maintenance"),
-    pytest.param(task("cloudant_db", "Keep what was read"), id="record"),
-    pytest.param(task("cloudant_db", "Copy the configuration, these settings in it"), id="configuration"),
-    pytest.param(task("cloudant_db", "Have the package leave the configuration alone"), id="package"),
+    pytest.param(task("cloudant_db", "Record members, _security and disk formats"), id="backup"),
+    pytest.param(task("cloudant_db", "Check views and unreplicated shards"), id="maintenance"),
+    pytest.param(task("cloudant_db", "Enable maintenance mode"), id="record"),
+    pytest.param(task("cloudant_db", "Stage the configuration"), id="configuration"),
+    pytest.param(task("cloudant_db", "Install the package"), id="package"),
     pytest.param("db1  swap: ", id="swap"),
-    pytest.param(task("cloudant_db", "See which release answers"), id="answer"),
+    pytest.param(task("cloudant_db", "Wait until the node has rejoined the cluster"), id="answer"),
     pytest.param(task("cloudant_db", "Wait until the node has caught up"), id="sync"),
-    pytest.param(task("cloudant_db", "See whether the cluster is whole"), id="back"),
-    pytest.param(task("cloudant_db", "Forget that the node was out of service"), id="note"),
-    pytest.param(task("cloudant_db", "Fail unless the target serves"), id="verify"),
+    pytest.param(task("cloudant_db", "Verify the cluster"), id="back"),
+    pytest.param(task("cloudant_db", "Clear the maintenance state"), id="note"),
+    pytest.param(task("cloudant_db", "Require that the target version serves"), id="verify"),
 ]
 
 

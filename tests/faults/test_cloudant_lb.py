@@ -65,11 +65,12 @@ def test_a_release_that_cannot_start_is_rolled_back_while_the_other_serves(pair:
         run = upgrade(pair, fleet_package=package("2.6.13", "bad"))
     assert run.code != 0
     assert run.statuses() == {"lb1": "rolled_back", "lb2": "held"}
+    assert "Cannot create the listeners" in run.nodes["lb1"]["outcome"]["reason"]
     assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2")
     assert holds(pair, "lb1")
     assert prober.downtime < 5, prober.outages
     assert pair.sh("lb1", f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
-    assert any("The virtual address was asked" in note for note in run.nodes["lb1"]["swap"]["notes"])
+    assert any("The virtual address was polled" in note for note in run.nodes["lb1"]["swap"]["notes"])
 
 
 def test_a_configuration_that_the_new_release_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:
@@ -94,8 +95,8 @@ def test_the_last_balancer_is_left_alone_unless_that_is_accepted(pair: Fleet) ->
 @pytest.mark.parametrize(
     "words",
     [
-        task("cloudant_lb", "Stop the balancer, so that only another one can answer"),
-        task("cloudant_lb", "Change the release"),
+        task("cloudant_lb", "Stop HAProxy so that only a peer can respond"),
+        task("cloudant_lb", "Install the version"),
         task("cloudant_lb", "Start keepalived"),
     ],
 )
@@ -111,9 +112,26 @@ def test_a_killed_controller(pair: Fleet, words: str) -> None:
 
 
 def test_recover_puts_a_balancer_back_into_service(pair: Fleet) -> None:
-    kill_at(pair.start(playbook="cloudant_lb"), task("cloudant_lb", "Look who holds the virtual address"))
+    kill_at(pair.start(playbook="cloudant_lb"), task("cloudant_lb", "Find the holder of the virtual address"))
     assert "active" not in running(pair, "lb1")[1:]
     back = pair.run(playbook="recover", fleet_hosts="cloudant_lb")
     assert back.code == 0, back.text
     assert is_untouched(pair, "lb1")
     assert holds(pair, "lb1")
+
+
+def test_service_environment_and_templated_urls_with_limit(pair: Fleet) -> None:
+    config, defaults = "/etc/haproxy/haproxy.cfg", "/etc/default/haproxy"
+    pair.sh("lb1", f"""sed -i 's/bind .*:5984/bind "*:${{PORT}}"/' {config}; grep -q PORT {config}""")
+    pair.sh("lb1", f"echo PORT=5984 >> {defaults}; systemctl restart haproxy; sed -i s/^PORT/#PORT/ {defaults}")
+    urls = {
+        "cloudant_lb_stats_url": "http://{{ ansible_host }}:5984/_haproxy_stats",
+        "cloudant_lb_url": "http://{{ ansible_host }}:5984/_up",
+    }
+    refused = pair.run("--limit", "lb1", playbook="cloudant_lb", **urls)
+    assert refused.code != 0 and "HAProxy does not accept" in refused.text
+    pair.sh("lb1", f"sed -i s/^#PORT/PORT/ {defaults}")
+    run = pair.run("--limit", "lb1", "-vvv", "--diff", playbook="cloudant_lb", **urls)
+    assert run.statuses() == {"lb1": "done"}, run.report["verdict"]
+    assert version(pair, "lb1") == "2.6.13" and is_untouched(pair, "lb2")
+    assert "lab-stats-pw" not in run.text

@@ -121,10 +121,10 @@ def test_a_host_that_would_be_named_otherwise_stops_all_while_the_old_release_se
 
 
 MARKS = [
-    pytest.param(task("cloudant_db", "Set the flag, and wait until the node shows it"), id="maintenance"),
-    pytest.param(task("cloudant_db", "Change the release"), id="change"),
-    pytest.param(task("cloudant_db", "Record on each member what it says of its copies"), id="sync"),
-    pytest.param(task("cloudant_db", "Forget that the node was out of service"), id="note"),
+    pytest.param(task("cloudant_db", "Set maintenance mode with CAST"), id="maintenance"),
+    pytest.param(task("cloudant_db", "Install the version"), id="change"),
+    pytest.param(task("cloudant_db", "Read the shard checkpoints on each member"), id="sync"),
+    pytest.param(task("cloudant_db", "Clear the maintenance state"), id="note"),
 ]
 
 
@@ -152,7 +152,7 @@ def test_recover_finishes_what_was_cut_off_for_nothing_leads_back(
     with killed_installation(one, "db1", *package):
         first = one.run()
     assert first.statuses() == {"db1": "failed", "db2": "held"}
-    assert "no way back" in first.nodes["db1"]["outcome"]["reason"]
+    assert "no rollback" in first.nodes["db1"]["outcome"]["reason"]
     back = one.run(playbook="recover")
     assert back.code == 0, back.text
     assert one.versions() == [NEW, OLD]
@@ -171,7 +171,7 @@ def test_a_balancer_that_was_cut_off_while_the_other_serves(local: Callable[...,
         with killed_installation(one, "lb1"):
             first = one.run(playbook="cloudant_lb")
         assert first.statuses() == {"lb1": "failed", "lb2": "held"}
-        assert "no way back" in first.nodes["lb1"]["outcome"]["reason"]
+        assert "no rollback" in first.nodes["lb1"]["outcome"]["reason"]
         again = one.run(playbook=playbook)
     assert again.code == 0, again.text
     assert one.sh("lb1", "cat /root/cloudant/version.txt") == NEW

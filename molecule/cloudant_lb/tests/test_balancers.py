@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The balancers run the new release, the virtual address is where it was, and no client noticed more than one retry cures."""
+"""The balancers run the new version, the virtual address is where it was, and no client noticed more than one retry cures."""
 
 from __future__ import annotations
 
@@ -67,8 +67,8 @@ def test_client_lost_nothing() -> None:
 def test_report_tells_for_how_long_nobody_answered(report: dict[str, Any], name: str) -> None:
     node = next(node for node in report["nodes"] if node["name"] == name)
     assert node["status"] == "done"
-    [note] = [note for note in node["swap"]["notes"] if note.startswith("The virtual address was asked")]
-    assert "at its end it did not answer" not in note
+    [note] = [note for note in node["swap"]["notes"] if note.startswith("The virtual address was polled")]
+    assert "at its end it was down" not in note
 
 
 def test_second_run_changed_nothing(host: Host, name: str) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The configuration of CouchDB and Cloudant Local: ini files, vm.args, haproxy.cfg, and what CAST is told of it."""
+"""Parse and merge ini files, vm.args and haproxy.cfg, and build CAST's input from them."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,14 +25,14 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 GENERATED = "open_ssl"
-"""In place of a value, CAST makes one up."""
+"""Makes CAST generate a value."""
 
 USERS = ("admin", "cloudant")
 QUORUM = ("q", "r", "w", "n")
 FLAG = "maintenance_mode"
 IN_MAINTENANCE = ("couchdb", FLAG)
 DATA = (("couchdb", "database_dir"), ("couchdb", "view_index_dir"))
-"""Where the data are. They stay where they are, whatever a release has as its default."""
+"""The data directories, which are preserved even if the defaults change."""
 
 SECTION = re.compile(r"^[ \t]*\[(.+)\][ \t\r]*$")
 CONTINUED = re.compile(r"^[ \t]+[^ \t\r=;][^=]*$")
@@ -48,7 +48,7 @@ Setting = collections.namedtuple("Setting", ["value", "lines"])
 
 def ini_files(etc, kinds=("default", "local")):
     # type: (str, Iterable[str]) -> List[str]
-    """Return the ini files of a configuration folder in the order in which CouchDB reads them."""
+    """Return the ini files of a configuration directory in the order in which CouchDB reads them."""
     patterns = [pattern.format(kind) for kind in kinds for pattern in ("{0}.ini", "{0}.d/*.ini")]
     return [path for pattern in patterns for path in sorted(glob.glob(os.path.join(etc, pattern)))]
 
@@ -105,10 +105,9 @@ def in_maintenance(text):
 
 def carried_over(new, kept, defaults):
     # type: (str, str, Tuple[Dict[Name, str], Dict[Name, str]]) -> str
-    """Return the new local.ini with the settings of the kept one, in maintenance.
+    """Merge the old local.ini into the new one, and enable maintenance mode.
 
-    defaults: the values of the chain that was kept, and those of the new release before local.ini. A flag of maintenance is no
-    configuration, and never taken from what was kept.
+    defaults holds the old effective settings and the new version's defaults.
     """
     settings = collections.OrderedDict(item for item in parse_ini(kept).items() if item[0][1] != FLAG)
     for name in DATA:
@@ -226,15 +225,12 @@ def _host(address):
     return (host if colon and port.isdigit() else address).strip("[]")
 
 
-# What CAST is told
+# CAST input
 
 
 def database_node(config, cookie):
     # type: (Dict[Name, str], str) -> Dict[str, Any]
-    """Return dbnode.yaml for a node that is to be the member that it was.
-
-    Raises FleetError where the configuration lacks what makes it one, or has it as CAST 1.1.0 does not take it.
-    """
+    """Return dbnode.yaml with the node's current identity. Fail if CAST 1.1.0 would reject it."""
     users = {user: config.get(("admins", user), "") for user in USERS}
     plain = [user for user in USERS if not HASHED.match(users[user])]
     if plain:
@@ -279,10 +275,10 @@ def balancer_node(text):
     return {"lbnode": {"users": dict([user]), "nodes": nodes}}
 
 
-def secrets(told):
+def secrets(cast_input):
     # type: (Dict[str, Any]) -> List[str]
-    """Return what of dbnode.yaml or lbnode.yaml no text may show."""
-    node = list(told.values())[0]
+    """List the secrets in dbnode.yaml or lbnode.yaml."""
+    node = list(cast_input.values())[0]
     found = list(node["users"].values()) + [node.get("cookie"), node.get("httpd_auth")]
     return sorted((text for text in found if text and text != GENERATED), key=len, reverse=True)
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an installation of Cloudant Local does to its host: each change is one method, that is done as a whole or not at all."""
+"""Atomic host operations for the Cloudant Local installation."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -47,10 +47,10 @@ PAUSE = 0.5
 
 
 class Host(object):
-    """timeout: seconds for one command; root: put before the paths of what is looked at, so that tests can bring a host."""
+    """timeout is in seconds per command. root prefixes paths, for tests."""
 
     def __init__(self, state_dir, timeout, root="", query=run_command, sleep=time.sleep, proc="/proc"):
-        # type: (str, int, str, Callable[[List[str]], Result], Callable[[float], Any], str) -> None
+        # type: (str, int, str, Callable[..., Result], Callable[[float], Any], str) -> None
         self.query = query
         self.sleep = sleep
         self.log = Log(os.path.join(state_dir, "installer.log"))
@@ -94,10 +94,7 @@ class Host(object):
 
     def execute(self, argv):
         # type: (List[str]) -> Result
-        """Run a command to its end; what it prints goes to the log. It is written down while it runs, for wait_for_former.
-
-        In a session of its own, so that the end of the connection to the node is none for the package manager.
-        """
+        """Run and log a command in its own session, so that it survives a lost SSH connection."""
         os.close(os.open(self.log.path, os.O_WRONLY | os.O_CREAT, 0o600))
         position = self.log.position()
         process = launch(["setsid"] + argv, self.log.path)
@@ -111,7 +108,7 @@ class Host(object):
 
     def wait_for_former(self):
         # type: () -> None
-        """Return when the command of a call that was killed has ended: it goes on without the one who started it."""
+        """Wait for a command that an interrupted call left running."""
         found = read_json(self._running)
         process = Process(found.get("pid", 0), found.get("ticks"), 0.0, False)
         for _attempt in range(int(self._timeout / PAUSE)):
@@ -128,7 +125,7 @@ class Host(object):
         # type: (str, Any, Optional[Owner]) -> None
         """Replace a file in one step. owner: uid, gid and mode; without it only root can read the file."""
         path = os.path.realpath(path)
-        self._make_folder(os.path.dirname(path))
+        self._make_directory(os.path.dirname(path))
         remove_file(path + NEW)
         descriptor = os.open(path + NEW, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         with os.fdopen(descriptor, "wb") as stream:
@@ -144,7 +141,7 @@ class Host(object):
 
     def link(self, target, path):
         # type: (str, str) -> None
-        self._make_folder(os.path.dirname(path))
+        self._make_directory(os.path.dirname(path))
         os.symlink(target, path)
 
     def rename(self, path, dest):
@@ -169,7 +166,7 @@ class Host(object):
 
     def end(self, user):
         # type: (str) -> List[int]
-        """End the processes of a user: ten seconds after they were asked to, by force. Return those that are still there."""
+        """Send SIGTERM to a user's processes, then SIGKILL after ten seconds. Return the survivors."""
         for number in (signal.SIGTERM, signal.SIGKILL):
             for pid in self.processes(user):
                 self.signal(pid, number)
@@ -179,11 +176,11 @@ class Host(object):
                 self.sleep(PAUSE)
         return self.processes(user)
 
-    def _make_folder(self, path):
+    def _make_directory(self, path):
         # type: (str) -> None
-        """Make a folder with owner and mode of the one that it is in: copies hold files only."""
+        """Create a directory with its parent's owner and mode."""
         if not os.path.isdir(path):
-            self._make_folder(os.path.dirname(path))
+            self._make_directory(os.path.dirname(path))
             like = os.stat(os.path.dirname(path))
             os.mkdir(path, 0o700)
             os.chown(path, like.st_uid, like.st_gid)
@@ -192,7 +189,7 @@ class Host(object):
 
 def read(path):
     # type: (str) -> str
-    """Return the text of a file; one that is not UTF-8 could not be told from what it is changed to."""
+    """Return the text of a UTF-8 file. Other encodings could not be written back unchanged."""
     content = _limits.CONFIGURATION.read(path)
     try:
         content.decode("utf-8")
@@ -209,14 +206,14 @@ def owner_of(path):
 
 def check_program(path):
     # type: (str) -> None
-    """Raise FleetError where a file can be no program, before anything depends on it."""
+    """Fail unless the file can be executed."""
     if not os.path.isfile(path):
         raise FleetError("There is no file {0}".format(path), "the vendor's installer", "copy it to the node", reason="installer")
     with io.open(path, "rb") as stream:
         start = stream.read(4)
     if not (start.startswith(b"#!") or start == b"\x7fELF"):
         raise FleetError(
-            "{0} is no program".format(path),
+            "{0} is not an executable".format(path),
             "the vendor's installer, which begins with #! or is an ELF file",
             "copy the installer to the node again, and not the page or the archive around it",
             reason="installer",
@@ -225,7 +222,7 @@ def check_program(path):
         raise FleetError(
             "{0} is on a file system that is mounted noexec".format(path),
             "a place from which programs can be run",
-            "copy the installer to another folder",
+            "copy the installer to another directory",
             reason="installer",
         )
 

@@ -2,11 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replaces the release of Cloudant Local on a node, as IBM documents it, and carries the configuration over.
+"""Upgrade Cloudant Local by IBM's procedure, preserving the configuration.
 
-What is left to do follows from what is on the node and from which steps began and ended. A step that began and did not end is
-undone and done again; configuring is the same however often it is done. From the uninstallation on, the configuration is read
-from the copies.
+A journal records each step. An interrupted step is undone and repeated. After the uninstallation has started, the
+configuration is read from the backup only.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,8 +19,8 @@ import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.carry import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import PAUSE, check_program, read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
@@ -62,9 +61,9 @@ class Installation(object):
         self._options = options
         self._host = host
         self._now = now
-        self._folder = os.path.join(options["state_dir"], "backup", options["id"], "cloudant")
+        self._directory = os.path.join(options["state_dir"], "backup", options["id"], "cloudant")
         self._path = os.path.join(options["state_dir"], "installer.json")
-        self._node = KINDS[options["kind"]](options, host, self._folder)
+        self._node = KINDS[options["kind"]](options, host, self._directory)
         self._journal = {}  # type: Dict[str, Any]
         self._done = []  # type: List[str]
         self._notes = []  # type: List[str]
@@ -106,7 +105,7 @@ class Installation(object):
 
     def _is_left(self):
         # type: () -> bool
-        """Read what began and what is installed. Raises FleetError where that is nothing to begin with, or to go on from."""
+        """Return whether work remains. Fail if the upgrade can neither start nor resume."""
         self._journal = self._read_journal()
         if self._begun():
             return True
@@ -115,11 +114,11 @@ class Installation(object):
             self._journal["former"] = release or package["upstream"]
             self._refuse_older(self._journal["former"])
             return bool(self._journal["former"] != self._options["version"])
-        if not copies.read(self._folder):
+        if not copies.read(self._directory):
             raise FleetError(
-                "The package {0} is not installed, and {1} holds no copies to go on from".format(self._node.package, self._folder),
+                "The package {0} is not installed, and {1} holds no backup to resume from".format(self._node.package, self._directory),
                 "a node with Cloudant Local",
-                "correct kind, or id if an installation under another one was cut off",
+                "correct kind, or id if an installation under another one was interrupted",
                 reason="package",
             )
         self._journal["steps"]["uninstall"] = BEGAN
@@ -133,8 +132,8 @@ class Installation(object):
         saved = read_json(self._path)
         if saved["id"] != wanted:
             raise FleetError(
-                "The installation {0} of this node was cut off".format(saved["id"]),
-                "that it comes to its end before {0} begins".format(wanted),
+                "The installation {0} of this node was interrupted".format(saved["id"]),
+                "that it finishes before {0} begins".format(wanted),
                 "run with id={0}".format(saved["id"]),
                 reason="unfinished",
                 stopped=saved["steps"].get("install") != ENDED,
@@ -146,15 +145,15 @@ class Installation(object):
         wanted = self._options["version"]
         if _parts(release) > _parts(wanted):
             raise FleetError(
-                "Release {0} is installed, and {1} is older".format(release, wanted),
-                "a newer release: data cannot go back",
+                "Version {0} is installed, and {1} is older".format(release, wanted),
+                "a newer version; downgrades are not supported",
                 "correct version",
                 reason="package",
             )
 
     def _release(self):
         # type: () -> Optional[str]
-        """The release that the installer brought, in "1.1.0" or "cloudant-1.1.0-984"."""
+        """Return the version in version.txt, which holds "1.1.0" or "cloudant-1.1.0-984"."""
         path = self._host.path(VERSION_FILE)
         found = re.search(r"\d+(\.\d+)+", read(path)) if os.path.isfile(path) else None
         return found.group() if found else None
@@ -167,7 +166,7 @@ class Installation(object):
 
     def _check(self):
         # type: () -> None
-        """Raise FleetError while nothing is changed, or nothing more."""
+        """Check the preconditions."""
         if self._begun():
             self._verify()
         other = KINDS["lb" if self._options["kind"] == "db" else "db"].package
@@ -180,31 +179,31 @@ class Installation(object):
             )
         if _uid(self._options["user"]) == 0:
             raise FleetError("user is root", "the user of the database server", "correct user", reason="processes")
-        self._hidden = config.secrets(self._node.told(self._begun()))
+        self._hidden = config.secrets(self._node.cast_input(self._begun()))
         if self._journal["steps"].get("install") != ENDED:
             check_program(self._options["installer"])
 
     def _verify(self):
         # type: () -> None
-        if not copies.read(self._folder):
-            raise FleetError("There are no copies in {0}".format(self._folder), "the configuration of the node", "put them back")
-        copies.verify(self._folder)
+        if not copies.read(self._directory):
+            raise FleetError("There are no copies in {0}".format(self._directory), "the configuration of the node", "put them back")
+        copies.verify(self._directory)
 
     def _keep(self):
         # type: () -> None
-        """Copy the configuration. Copies that are not what is there now were made before a change that never began."""
+        """Back up the configuration, setting aside an outdated backup."""
         if self._begun():
             return
         paths = [self._host.path(path) for path in self._node.paths]
-        if not _are_current(self._folder, paths):
-            if os.path.exists(self._folder):
-                self._host.rename(self._folder, "{0}.{1:d}".format(self._folder, int(self._now())))
-            self._host.keep(paths, self._folder)
+        if not _are_current(self._directory, paths):
+            if os.path.exists(self._directory):
+                self._host.rename(self._directory, "{0}.{1:d}".format(self._directory, int(self._now())))
+            self._host.keep(paths, self._directory)
             self._done.append("keep")
         self._verify()
-        if self._node.told(True) != self._node.told(False):
+        if self._node.cast_input(True) != self._node.cast_input(False):
             raise FleetError(
-                "The copies in {0} do not say all that the configuration says".format(self._folder),
+                "The copies in {0} do not say all that the configuration says".format(self._directory),
                 "files, and no links to files elsewhere, where passwords, cookie or servers stand",
                 "put files in the place of such links",
                 reason="config",
@@ -213,7 +212,7 @@ class Installation(object):
 
     def _step(self, name, action):
         # type: (str, Callable[[bool], None]) -> None
-        """Do a step unless it has ended; action is told whether it began before."""
+        """Run an unfinished step. action receives whether this is a retry."""
         steps = self._journal["steps"]
         again = steps.get(name) == BEGAN
         if steps.get(name) == ENDED:
@@ -234,7 +233,7 @@ class Installation(object):
 
     def _uninstall(self, again):
         # type: (bool) -> None
-        """Remove the product and end what it left running. Where CAST died over it, the package manager removes the rest."""
+        """Remove the product and stop its processes. If CAST was interrupted, the package manager finishes."""
         name = self._node.package
         if again:
             self._repair()
@@ -255,7 +254,7 @@ class Installation(object):
 
     def _repair(self):
         # type: () -> None
-        """Have the package manager end what it was cut off from, without which it may refuse everything else."""
+        """Finish an interrupted dpkg run, which would block other operations."""
         if self._host.package(self._node.package)["manager"] == "dpkg":
             self._host.execute(["dpkg", "--configure", "-a"])
 
@@ -265,7 +264,7 @@ class Installation(object):
         if left:
             raise FleetError(
                 "Processes of {0} do not end: {1}".format(self._options["user"], ", ".join(str(pid) for pid in left)),
-                "none: the new release could not start beside them",
+                "none: the new version could not start beside them",
                 "end them, or reboot the node",
                 reason="processes",
             )
@@ -281,19 +280,19 @@ class Installation(object):
             raise FleetError(
                 "The installer brought {0}".format(self._release() or "no " + VERSION_FILE),
                 self._options["version"],
-                "put the installer of that release in its place",
+                "put the installer of that version in its place",
                 reason="installer",
             )
-        told = os.path.join(self._options["state_dir"], "installer.yaml")
+        cast_input = os.path.join(self._options["state_dir"], "installer.yaml")
         try:
-            self._host.write(told, json.dumps(self._node.told(True)))
-            self._node.command([self._options["cast_path"], "system", "install"] + list(self._node.install) + ["-c", told])
+            self._host.write(cast_input, json.dumps(self._node.cast_input(True)))
+            self._node.command([self._options["cast_path"], "system", "install"] + list(self._node.install) + ["-c", cast_input])
         finally:
-            self._host.remove(told)
+            self._host.remove(cast_input)
 
     def _move_leftovers(self):
         # type: () -> None
-        """The installer runs over no other one; what an uninstallation, or an installer that died, left is nobody's any more."""
+        """Move an earlier installer's files aside, because the installer refuses to overwrite them."""
         path = self._host.path(EXTRACTED)
         if os.path.exists(path):
             aside = "{0}.{1:d}".format(EXTRACTED, int(self._now()))
@@ -304,7 +303,7 @@ class Installation(object):
         # type: (bool) -> None
         self._notes.extend(self._node.configure(again, self._journal["links"]))
 
-    # What the caller is told
+    # Results
 
     def _result(self):
         # type: () -> Dict[str, Any]
@@ -312,7 +311,7 @@ class Installation(object):
             "changed": bool(self._done),
             "version": self._options["version"],
             "former": self._journal["former"],
-            "kept": self._folder,
+            "kept": self._directory,
             "steps": self._done,
             "notes": [config.masked(note, self._hidden) for note in self._notes],
             "downtime": self._journal["downtime"],
@@ -327,13 +326,13 @@ class Installation(object):
 
     def _explanation(self, error):
         # type: (Exception) -> FleetError
-        """The error with how it goes on, and without what is secret."""
+        """Return the error with resume instructions and masked secrets."""
         steps = self._journal.get("steps", {})
         begun = "uninstall" in steps
-        going_on = " Running it again goes on from there; the configuration is kept in {0}".format(self._folder) if begun else ""
+        going_on = " Running it again resumes; the configuration is kept in {0}".format(self._directory) if begun else ""
         facts = {"stopped": begun and steps.get("install") != ENDED}  # type: Dict[str, Any]
         facts["reason"] = "copies" if isinstance(error, FleetError) else "system"
-        facts.update(getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._folder)
+        facts.update(getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._directory)
         return FleetError(config.masked(str(error), self._hidden) + going_on, **facts)
 
     def _take(self, lock):
@@ -350,18 +349,18 @@ class Installation(object):
         )
 
 
-def _are_current(folder, paths):
+def _are_current(directory, paths):
     # type: (str, List[str]) -> bool
-    """Return whether the copies are those of what is there now."""
-    kept = copies.read(folder).get("files", [])
+    """Return whether the backup matches the current files."""
+    kept = copies.read(directory).get("files", [])
     present = [found for path in paths for found in copies.regular_files(path)]
     return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [(path, copies.sha256(path)) for path in present]
 
 
-def _links(folder):
+def _links(directory):
     # type: (str) -> List[List[str]]
-    """Return path and target of each link below a folder: copies hold files only."""
-    found = [os.path.join(base, name) for base, folders, files in os.walk(folder) for name in folders + files]
+    """List the symbolic links in a directory, which the backup omits."""
+    found = [os.path.join(base, name) for base, folders, files in os.walk(directory) for name in folders + files]
     return [[path, os.readlink(path)] for path in sorted(found) if os.path.islink(path)]
 
 

@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,6 +41,7 @@ CHECKPOINTS = "_local/shard-sync"
 # The versions that introduced an endpoint. Cloudant Local 1.1.0 has the API of 2.0.0.
 LOCAL_ALIAS = (2, 2)
 SYNC_SHARDS = (2, 3, 1)
+NODE_VERSIONS = (3, 2)
 NODE_PROXY = (3, 0)
 """/_node/{name}/ replaces the node-local port, and /_node/_local reports the node's name."""
 
@@ -192,6 +193,31 @@ class Client(DatabaseApi):
             return False
         self.request("POST", url_path(database, "_sync_shards"))
         return True
+
+    def javascript_engine(self):
+        # type: () -> Optional[str]
+        """Return the engine, such as "spidermonkey 91" or "quickjs". 3.0 and 3.1 do not report it."""
+        if self.api() < NODE_VERSIONS:
+            return "spidermonkey 1.8.5" if self.api() < (3, 0) else None
+        engine = (self.find(url_path("_node", "_local", "_versions")) or {}).get("javascript_engine", {})
+        return "{name} {version}".format(**engine) if engine.get("name") == "spidermonkey" else engine.get("name")
+
+    def node_local(self, method, node, segments, query="", body=None):
+        # type: (str, str, Sequence[str], str, Any) -> Any
+        """Send a request to a node's unclustered API, which also works in maintenance mode."""
+        url, path = self._replica(node, segments[0])
+        path += url_path(*segments[1:]) if segments[1:] else ""
+        return self._read(self._ask(method, url + path + query, body), "{0} {1}".format(method, path), url)
+
+    def unless_deleted(self, database, read):
+        # type: (str, Callable[[str], Any]) -> Any
+        """Return read(database), or None if the database is gone. While it is being deleted, requests can fail with any error."""
+        try:
+            return read(database)
+        except FleetError as error:
+            if error.facts["reason"] != "not-found" and (error.facts["reason"] != "server" or database in self.all_dbs()):
+                raise
+            return None
 
     def _replica(self, node, shard):
         # type: (str, str) -> Tuple[str, str]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A cluster of CouchDB or Cloudant Local as every one of its nodes sees it, and what is wrong with it."""
+"""Query every member of a cluster and list its health problems."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -26,19 +26,19 @@ GATHER = ["up", "membership", "name", "maintenance", "replication"]
 
 def read_cluster(params, connect):
     # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any]) -> Found
-    """What cloudant_cluster_info returns. connect makes a client of one node out of the module's parameters."""
+    """Return the result of cloudant_cluster_info."""
     targets = connection.targets(params, "nodes")
     clients = [connect(target) for target in targets]
     nodes = [_ask(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]
     if not reached:
         raise FleetError(
-            "No node of the cluster can be asked. {0}".format(nodes[0]["error"]), reason=nodes[0]["reason"], nodes=nodes
+            "No cluster member responds. {0}".format(nodes[0]["error"]), reason=nodes[0]["reason"], nodes=nodes
         )
     problems = member_problems(nodes, params["members"])
     found = {"nodes": nodes, "names": names(reached), "versions": _versions(reached)}  # type: Found
     if params["databases"]:
-        best = best_witness(reached)
+        best = best_observer(reached)
         found["databases"], unreadable = read_databases(clients[nodes.index(best)])
         problems += unreadable + _short_of_copies(found["databases"], available(best, reached))
         problems += _uneven(found["databases"])
@@ -48,7 +48,7 @@ def read_cluster(params, connect):
 
 def _ask(client, target):
     # type: (Any, Dict[str, Any]) -> Found
-    """One node's answers, or why there are none."""
+    """Return a node's state or its error."""
 
     def answer():
         # type: () -> Found
@@ -80,7 +80,7 @@ def _versions(reached):
 
 def member_problems(nodes, expected):
     # type: (List[Found], Optional[List[str]]) -> List[Found]
-    """What is wrong with the members. expected: the names that the cluster should have, where they are known."""
+    """List membership problems. expected holds the Erlang names, if known."""
     reached = [node for node in nodes if node["reached"]]
     return (
         [_unreached(node) for node in nodes if not node["reached"]]
@@ -88,7 +88,7 @@ def member_problems(nodes, expected):
         + _repeated(reached)
         + _down(reached)
         + _differing(reached)
-        + _strangers(reached)
+        + _non_members(reached)
         + _miscounted(nodes, reached)
         + _changed(reached, expected)
         + [_not_up(node) for node in reached if node["up"]["status"] != "ok"]
@@ -118,7 +118,7 @@ def _unreached(node):
 def _unnamed(node):
     # type: (Found) -> Found
     message = (
-        "{0} does not tell its Erlang name, and no member lives at exactly this address. "
+        "{0} does not report its Erlang name, and no unique member has this address. "
         "What to do: name the host as the Erlang name does"
     )
     return _problem("name-unknown", message.format(node["host"]), [node["host"]])
@@ -130,7 +130,7 @@ def _repeated(reached):
     for node in reached:
         if node["name"]:
             hosts.setdefault(node["name"], []).append("{0}:{1}".format(node["host"], node["port"]))
-    message = "{0} answers at more than one address: {1}. What to do: give each node's own address, not a load balancer's"
+    message = "{0} responds at more than one address: {1}. What to do: give each node's own address, not a load balancer's"
     return [
         _problem("name-repeated", message.format(name, _list(found)), [name])
         for name, found in sorted(hosts.items())
@@ -150,7 +150,7 @@ def _down(reached):
 
 def _differing(reached):
     # type: (List[Found]) -> List[Found]
-    """A node whose cookie changed is healthy to itself, takes writes, and is connected to nobody."""
+    """A node with a changed cookie looks healthy and accepts writes, but has no peers."""
     views = {}  # type: Dict[Tuple[Any, ...], List[str]]
     for node in reached:
         views.setdefault((tuple(node["all_nodes"]), tuple(node["cluster_nodes"])), []).append(_called(node))
@@ -164,10 +164,10 @@ def _differing(reached):
     return [_problem("membership-differs", message.format(said), [_called(node) for node in reached])]
 
 
-def _strangers(reached):
+def _non_members(reached):
     # type: (List[Found]) -> List[Found]
     found = _union(reached, "all_nodes") - _union(reached, "cluster_nodes")
-    message = "Connected, but no members: {0}. What to do: stop them, or add them to the cluster"
+    message = "Connected nodes that are not members: {0}. What to do: stop them, or add them to the cluster"
     return [_problem("member-unknown", message.format(_list(found)), found)] if found else []
 
 
@@ -204,16 +204,16 @@ def _not_up(node):
     return _problem("member-not-ready", message.format(_called(node), status, remedy), [_called(node)])
 
 
-def best_witness(reached):
+def best_observer(reached):
     # type: (List[Found]) -> Found
-    """The node to ask for what all know: out of maintenance, with the most connections."""
+    """Return the node in service with the most connections."""
     return max(reached, key=lambda node: (node["up"]["status"] == "ok", len(node["all_nodes"])))
 
 
-def available(witness, reached):
+def available(observer, reached):
     # type: (Found, List[Found]) -> Set[str]
-    """The members whose copies count: connected to the witness, and not known to be out."""
-    return set(witness["all_nodes"]) - {node["name"] for node in reached if node["up"]["status"] != "ok"}
+    """Return the members that are connected and in service."""
+    return set(observer["all_nodes"]) - {node["name"] for node in reached if node["up"]["status"] != "ok"}
 
 
 def read_databases(client):
@@ -226,11 +226,10 @@ def read_databases(client):
     databases, unreadable = [], []  # type: List[Found], List[Found]
     for name in sorted(listed):
         try:
-            databases.append(_read_database(client, name))
+            databases.append(client.unless_deleted(name, lambda database: _read_database(client, database)))
         except FleetError as error:
-            if error.facts["reason"] != "not-found":  # it was deleted meanwhile
-                unreadable.append(_problem("database-unreadable", str(error), databases=[name]))
-    return databases, unreadable
+            unreadable.append(_problem("database-unreadable", str(error), databases=[name]))
+    return [database for database in databases if database], unreadable
 
 
 def _read_database(client, name):
@@ -247,14 +246,14 @@ def _read_database(client, name):
 
 def _short_of_copies(databases, there):
     # type: (List[Found], Set[str]) -> List[Found]
-    """Of each range all copies have to be there. there: the members whose copies count."""
+    """Report ranges with a replica outside the available members (there)."""
     short = [(database, shard) for database, shard in _ranges(databases) if set(database["shards"][shard]) - there]
     if not short:
         return []
     database, shard = short[0]
     copies = set(database["shards"][shard])
     message = (
-        "Ranges of which not all copies can be used: {0}, among them {1} of {2}, with {3} of {4}. "
+        "Shard ranges with unavailable replicas: {0}, among them {1} of {2}, with {3} of {4}. "
         "What to do: bring back the members, and wait until they have caught up"
     ).format(len(short), shard, to_native(database["name"]), len(copies & there), len(copies))
     gone = {name for database, shard in short for name in database["shards"][shard]} - there
@@ -263,11 +262,11 @@ def _short_of_copies(databases, there):
 
 def _uneven(databases):
     # type: (List[Found]) -> List[Found]
-    """By the map of the cluster: a copy that was taken out of it and not put back in."""
+    """Report databases whose ranges have different numbers of replicas."""
     names = {database["name"] for database, shard in _ranges(databases) if len(database["shards"][shard]) < database["n"]}
     message = (
-        "Databases of which some ranges have fewer copies than others: {0}. "
-        "What to do: add the missing copies to the cluster's map of shards, and wait until they have caught up"
+        "Databases with uneven numbers of replicas: {0}. "
+        "What to do: add the missing replicas to the shard map, and wait until they have caught up"
     )
     return [_problem("shard-copies-uneven", message.format(_list(names)), databases=names)] if names else []
 
@@ -279,10 +278,10 @@ def _ranges(databases):
 
 def _without_another_copy(databases):
     # type: (List[Found]) -> List[Found]
-    """By the map of the cluster: while the one member is out, nobody can read or write these ranges."""
+    """Report databases with a single replica."""
     single = {database["name"] for database in databases if database["n"] == 1}
     message = (
-        "Databases with one copy of each range: {0}. They are not there while its member is out of service. "
-        "What to do: accept that, or add copies first"
+        "Databases with a single replica: {0}. They are unavailable while their node is out of service. "
+        "What to do: accept that, or add replicas first"
     )
     return [_problem("shard-copy-single", message.format(_list(single)), databases=single)] if single else []

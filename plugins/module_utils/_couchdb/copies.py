@@ -2,10 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What one node says of its own copies of shards: recorded on the node, and answered from the recording elsewhere.
-
-Releases before 3.0 tell of copies at their node-local port only, which listens on the loopback of the node.
-"""
+"""Record a node's shard replicas locally and replay them elsewhere. Before 3.0, shards are exposed only on loopback."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -27,24 +24,24 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LOOPBACK = "127.0.0.1"
-ARGUMENTS = dict(
+ON_NODE_ARGUMENTS = dict(
     connection.arguments(5984),
     host={"type": "str", "default": LOOPBACK},
     node_local_host={"type": "str", "default": LOOPBACK},
     name={"type": "str"},
-    sole={"type": "bool", "default": False},
     **NODE_LOCAL_ARGUMENTS
 )
+ARGUMENTS = dict(ON_NODE_ARGUMENTS, sole={"type": "bool", "default": False})
 
 
 def record(client, params):
     # type: (Any, Found) -> Found
-    """All that a comparison asks this node for."""
+    """Return everything that a sync check reads from this node."""
     node = Node(client, params["host"], params["port"], params["name"])
     found = node.look()
     if node.name is None:
         raise FleetError(
-            "The node at {0} does not tell its Erlang name, and no single member lives at {1}".format(client.url, params["host"]),
+            "The node at {0} does not report its Erlang name, and no unique member has the address {1}".format(client.url, params["host"]),
             "a name, by which its copies are known to the others",
             "set name to that of -name in vm.args of the node",
             reason="name",
@@ -66,7 +63,7 @@ def record(client, params):
 
 def _held(maps, name, sole):
     # type: (Dict[str, Found], str, bool) -> List[str]
-    """The shards of which a node should have a copy; sole: of which no other node should."""
+    """List the node's shards; with sole, only the unreplicated ones."""
     held = [(shard, nodes) for ranges in maps.values() for shard, nodes in ranges.values() if name in nodes]
     return sorted(shard for shard, nodes in held if not sole or nodes == [name])
 
@@ -88,7 +85,7 @@ def _copy(node, shard):
 
 def _newest(copy, entries):
     # type: (Copy, List[Found]) -> List[Found]
-    """Of each pair that this copy is one of, the entry that counts: a history has many."""
+    """Return the newest checkpoint of each pair that includes this replica."""
     found = {}  # type: Dict[Tuple[Any, ...], int]
     for entry in entries:
         pair = tuple(entry.get(key) for key in PAIR_KEYS)
@@ -98,7 +95,7 @@ def _newest(copy, entries):
 
 
 class RecordedClient(object):
-    """Answers what a Node asks its Client, from a recording; another may be put in its place between two looks."""
+    """A Client that replays a recording, which may be replaced between polls."""
 
     def __init__(self, recording):
         # type: (Found) -> None

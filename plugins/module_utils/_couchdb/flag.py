@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The flag of maintenance, as it is set: over HTTP in a section of a node's configuration, or with cast on the node."""
+"""Read and set the maintenance flag, over HTTP or with CAST."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,8 +24,8 @@ VALUES = {"enabled": "true", "disabled": "false", "nolb": "nolb"}
 CAST_REPLIES = {"The node is IN maintenance mode.": "IN", "The node is OUT of maintenance mode.": "OUT"}
 CAST_OPTIONS = {"IN": "--true", "OUT": "--false"}
 
-Way = collections.namedtuple("Way", ["section", "predicted", "apply", "put_back"])
-"""One way to reach a state. section: None with cast; predicted: the flag afterwards; apply, put_back: functions."""
+Method = collections.namedtuple("Method", ["section", "predicted", "apply", "restore"])
+"""A method to set a state. section is None for CAST, and predicted is the resulting flag."""
 
 
 class HttpFlag(object):
@@ -43,23 +43,23 @@ class HttpFlag(object):
         return read_flags(self._client, self._name)
 
     def ways(self, state, flag):
-        # type: (str, Dict[str, Optional[str]]) -> List[Way]
-        """The sections to try, those in which the key is found first. One that holds the value already cannot make a difference."""
+        # type: (str, Dict[str, Optional[str]]) -> List[Method]
+        """Return a method for each section that lacks the value, starting with those that have the key."""
         sections = SECTIONS if self._section == "auto" else (self._section,)
         found_first = sorted(sections, key=lambda section: flag[section] is None)
         return [self._way(section, state, flag) for section in found_first if flag[section] != VALUES[state]]
 
     def _way(self, section, state, flag):
-        # type: (str, str, Dict[str, Optional[str]]) -> Way
+        # type: (str, str, Dict[str, Optional[str]]) -> Method
         predicted = dict(flag)
         predicted[section] = VALUES[state]
-        return Way(
+        return Method(
             section, predicted, lambda: self._set(section, VALUES[state]), lambda: self._set(section, flag[section])
         )
 
     def _set(self, section, value):
         # type: (str, Optional[str]) -> None
-        """Until the next start only, where the node cannot write its configuration: that of Puppet belongs to root."""
+        """Fall back to memory if CouchDB cannot write its ini file, as when Puppet owns it."""
         try:
             self._client.set_config(self._name, section, KEY, value)
             self.persistent = True
@@ -71,7 +71,7 @@ class HttpFlag(object):
 
 
 class CastFlag(object):
-    """The flag as cast knows it: IN or OUT of maintenance mode. run is _command.run_command or answers as it does."""
+    """The flag as CAST reports it: IN or OUT."""
 
     persistent = True
 
@@ -85,12 +85,12 @@ class CastFlag(object):
         return {"cast": self._ask()}
 
     def ways(self, state, flag):
-        # type: (str, Dict[str, Optional[str]]) -> List[Way]
+        # type: (str, Dict[str, Optional[str]]) -> List[Method]
         wanted = "IN" if state == "enabled" else "OUT"
         if flag["cast"] == wanted:
             return []
-        put_back = CAST_OPTIONS[flag["cast"] or "OUT"]
-        return [Way(None, {"cast": wanted}, lambda: self._ask(CAST_OPTIONS[wanted]), lambda: self._ask(put_back))]
+        restore = CAST_OPTIONS[flag["cast"] or "OUT"]
+        return [Method(None, {"cast": wanted}, lambda: self._ask(CAST_OPTIONS[wanted]), lambda: self._ask(restore))]
 
     def _ask(self, *options):
         # type: (str) -> str
@@ -99,11 +99,11 @@ class CastFlag(object):
         replies = [CAST_REPLIES[line.strip()] for line in result.out.splitlines() if line.strip() in CAST_REPLIES]
         if result.rc != 0 or len(replies) != 1:
             raise FleetError(
-                "{0} ends with {1} and says: {2}".format(
+                "{0} exited with {1}: {2}".format(
                     " ".join(argv), result.rc, (result.err.strip() or result.out.strip() or "nothing")[-300:]
                 ),
                 " or ".join(sorted(CAST_REPLIES)),
-                "run it by hand as root; cast_path is where cast lies",
+                "run it by hand as root; check cast_path",
                 reason="cast",
             )
         return replies[0]

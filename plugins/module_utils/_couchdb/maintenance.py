@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Sets the flag of maintenance and waits until those who ask the node have seen it. What counts is /_up, never the flag."""
+"""Set maintenance mode, and wait until /_up, the peers and the load balancers show it."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,12 +13,12 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import VALUES, CastFlag, HttpFlag
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import SECTIONS, own_name
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.witness import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observer import (
     STATUS,
     Balancer,
     Node,
+    Observation,
     Peer,
-    Sight,
     is_effective,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -32,24 +32,24 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 EFFECT_LIMIT = 5.0
-"""Seconds until /_up follows the flag; it does so at once where the section is the one that the release reads."""
+"""Seconds for /_up to follow the flag. It does so at once if the section is right."""
 
-# What waiting does not change.
-LASTING = ("credentials", "tls", "library", "backend", "match")
+# Errors that a retry cannot fix.
+PERMANENT = ("credentials", "tls", "library", "backend", "match")
 
 ADDRESS = re.compile(r"^[0-9.]*$|.*:")
-"""An IP address, as none of a server's names is one. An empty text counts as one."""
+"""Matches an IP address or an empty string."""
 
 
 class Maintenance(object):
-    """One node's maintenance. clock and sleep are those of time, or what a test puts in their place; wait, interval: seconds."""
+    """The maintenance mode of one node. wait and interval are in seconds."""
 
-    def __init__(self, flag, witnesses, clock, sleep, wait, interval):
+    def __init__(self, flag, observers, clock, sleep, wait, interval):
         # type: (Any, List[Any], Callable[[], float], Callable[[float], Any], float, float) -> None
-        """The first of the witnesses is the node itself."""
+        """The first observer is the node itself."""
         self._flag = flag
-        self._node = witnesses[0]
-        self._witnesses = witnesses
+        self._node = observers[0]
+        self._observers = observers
         self._clock = clock
         self._sleep = sleep
         self._wait = wait
@@ -57,43 +57,39 @@ class Maintenance(object):
 
     def ensure(self, state, check_mode):
         # type: (str, bool) -> Found
-        """Bring the node into the state.
-
-        What is wrong with the options is found before anything is changed; and a node is not taken out of service where that
-        cannot be proved, because somebody cannot be asked. To bring one back, nobody else is needed.
-        """
+        """Set the state. Leaving service requires every observer to be reachable; returning to service does not."""
         before = self._read()
         ways = self._ways(state, before)
-        sights = self._look(state, None, tolerant=state == "disabled" or not ways)
+        observations = self._look(state, None, tolerant=state == "disabled" or not ways)
         if check_mode:
-            return _predicted(state, before, ways, _seen(sights))
+            return _predicted(state, before, ways, _seen(observations))
         start = self._clock()
         if state == "enabled" and before["status"] == "ok":
             self._leave_balancers(before, start + self._wait)
         way = self._change(state, before, ways)
         section = way.section if way else _holder(state, before["flag"])
-        sights = self._wait_for_all(state, section, start + self._wait)
-        if not _agree(sights):
-            facts = {"changed": way is not None, "before": before, "section": section, "seen": _seen(sights)}
-            raise _not_seen(state, self._wait, sights, facts)
+        observations = self._wait_for_all(state, section, start + self._wait)
+        if not _agree(observations):
+            facts = {"changed": way is not None, "before": before, "section": section, "seen": _seen(observations)}
+            raise _not_seen(state, self._wait, observations, facts)
         after = self._read()
-        return _result(way is not None, before, after, section, _seen(sights), self._clock() - start, self._flag.persistent)
+        return _result(way is not None, before, after, section, _seen(observations), self._clock() - start, self._flag.persistent)
 
     def _leave_balancers(self, before, deadline):
         # type: (Found, float) -> None
-        """Have the balancers let go of a node that still serves: where one does not, it is put back, and no client was harmed."""
-        ways = self._flag.ways("nolb", before["flag"]) if any(one.kind == "balancers" for one in self._witnesses) else []
+        """Drain the node while it still serves, and undo that if a balancer keeps it in rotation."""
+        ways = self._flag.ways("nolb", before["flag"]) if any(one.kind == "balancers" for one in self._observers) else []
         if not ways:
             return
         way = self._change("nolb", before, ways)
-        sights = self._wait_for_all("nolb", way.section, deadline)
-        if not _agree(sights):
-            way.put_back()
-            raise _not_left(self._wait, sights, before)
+        observations = self._wait_for_all("nolb", way.section, deadline)
+        if not _agree(observations):
+            way.restore()
+            raise _not_left(self._wait, observations, before)
 
     def _read(self):
         # type: () -> Found
-        """Status and flag. The status is unknown where a peer is asked for the flag, and the node itself does not answer."""
+        """Return status and flag. The status is None if only a peer responds."""
         return dict(self._up(), flag=self._flag.read())
 
     def _up(self):
@@ -107,7 +103,7 @@ class Maintenance(object):
 
     def _ways(self, state, before):
         # type: (str, Found) -> List[Any]
-        """What can be tried; nothing where the state is there."""
+        """Return the methods to try, or [] if the state is already set."""
         if is_effective(state, before["status"]):
             return []
         ways = self._flag.ways(state, before["flag"])
@@ -117,13 +113,13 @@ class Maintenance(object):
 
     def _change(self, state, before, ways):
         # type: (str, Found, List[Any]) -> Any
-        """The way that had an effect, or may have had one. Where there is none, all is put back and the next is tried."""
+        """Try each method, undoing those without effect. Return the one that may have worked."""
         for way in ways:
             way.apply()
             status = self._settled_status(state)
             if status is None or is_effective(state, status):
                 return way
-            way.put_back()
+            way.restore()
         if ways:
             raise _no_effect(state, before, ways)
         return None
@@ -138,43 +134,43 @@ class Maintenance(object):
             self._sleep(self._interval)
 
     def _wait_for_all(self, state, section, deadline):
-        # type: (str, Optional[str], float) -> List[Tuple[Any, Sight]]
-        """What the witnesses see, as soon as all of them see the state at once, or when the time is over."""
+        # type: (str, Optional[str], float) -> List[Tuple[Any, Observation]]
+        """Poll until all observers see the state, or until the deadline."""
         while True:
-            sights = self._look(state, section)
-            if _agree(sights) or self._clock() >= deadline:
-                return sights
+            observations = self._look(state, section)
+            if _agree(observations) or self._clock() >= deadline:
+                return observations
             self._sleep(self._interval)
 
     def _look(self, state, section, tolerant=True):
-        # type: (str, Optional[str], bool) -> List[Tuple[Any, Sight]]
-        return [(witness, _sight(witness, state, section, tolerant)) for witness in self._witnesses]
+        # type: (str, Optional[str], bool) -> List[Tuple[Any, Observation]]
+        return [(observer, _observe(observer, state, section, tolerant)) for observer in self._observers]
 
 
-def _sight(witness, state, section, tolerant):
-    # type: (Any, str, Optional[str], bool) -> Sight
-    """Who cannot be asked has not seen it. tolerant: he may be asked again, unless that is of no use."""
+def _observe(observer, state, section, tolerant):
+    # type: (Any, str, Optional[str], bool) -> Observation
+    """Query an observer. If tolerant, a transient error counts as disagreement."""
     try:
-        return witness.look(state, section)
+        return observer.look(state, section)
     except FleetError as error:
-        if not tolerant or error.facts.get("reason") in LASTING:
+        if not tolerant or error.facts.get("reason") in PERMANENT:
             raise
-        return Sight(False, witness.blind(error), str(error).partition(". Expected: ")[0])
+        return Observation(False, observer.unreachable(error), str(error).partition(". Expected: ")[0])
 
 
-def _agree(sights):
-    # type: (List[Tuple[Any, Sight]]) -> bool
-    return all(sight.agrees for _witness, sight in sights)
+def _agree(observations):
+    # type: (List[Tuple[Any, Observation]]) -> bool
+    return all(observation.agrees for _observer, observation in observations)
 
 
-def _seen(sights):
-    # type: (List[Tuple[Any, Sight]]) -> Found
+def _seen(observations):
+    # type: (List[Tuple[Any, Observation]]) -> Found
     seen = {"node": None, "peers": [], "balancers": []}  # type: Found
-    for witness, sight in sights:
-        if witness.kind == "node":
-            seen["node"] = sight.record
+    for observer, observation in observations:
+        if observer.kind == "node":
+            seen["node"] = observation.record
         else:
-            seen[witness.kind].append(sight.record)
+            seen[observer.kind].append(observation.record)
     return seen
 
 
@@ -209,11 +205,11 @@ def _result(changed, before, after, section, seen, seconds, persistent=True):
 def _no_effect(state, before, ways):
     # type: (str, Found, List[Any]) -> FleetError
     tried = " and ".join("by cast" if way.section is None else "in section {0}".format(way.section) for way in ways)
-    done = "was set {0}, and put back as it was".format(tried) if ways else "is set already: {0}".format(_flag(before))
+    done = "was set {0}, and restored".format(tried) if ways else "is set already: {0}".format(_flag(before))
     return FleetError(
         "The flag has no effect: it {0}, but /_up says {1}".format(done, before["status"]),
         "/_up says {0}".format(STATUS[state]),
-        "see the log of the node, and which section its release reads",
+        "see the log of the node, and which section its version reads",
         reason="no-effect",
         changed=False,
         before=before,
@@ -225,29 +221,29 @@ def _flag(before):
     return ", ".join("{0} {1}".format(name, value or "not set") for name, value in sorted(before["flag"].items()))
 
 
-def _doubts(sights):
-    # type: (List[Tuple[Any, Sight]]) -> str
-    return "; ".join(sight.words for _witness, sight in sights if not sight.agrees)
+def _disagreements(observations):
+    # type: (List[Tuple[Any, Observation]]) -> str
+    return "; ".join(observation.words for _observer, observation in observations if not observation.agrees)
 
 
-def _not_left(wait, sights, before):
-    # type: (float, List[Tuple[Any, Sight]], Found) -> FleetError
+def _not_left(wait, observations, before):
+    # type: (float, List[Tuple[Any, Observation]], Found) -> FleetError
     return FleetError(
-        "/_up of the node said for {0} seconds that it is to get no requests, and not everybody saw it: {1}".format(wait, _doubts(sights)),
+        "The node was not drained within {0} seconds: {1}".format(wait, _disagreements(observations)),
         "balancers that check /_up",
-        "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy. The node is as it was, and served all"
+        "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy. The node is unchanged and served all"
         " the time",
         reason="not-seen",
         changed=False,
         before=before,
-        seen=_seen(sights),
+        seen=_seen(observations),
     )
 
 
-def _not_seen(state, wait, sights, facts):
-    # type: (str, float, List[Tuple[Any, Sight]], Found) -> FleetError
+def _not_seen(state, wait, observations, facts):
+    # type: (str, float, List[Tuple[Any, Observation]], Found) -> FleetError
     return FleetError(
-        "Not everybody sees the node {0} after {1} seconds: {2}".format(state, wait, _doubts(sights)),
+        "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(state, wait, _disagreements(observations)),
         "/_up says {0}, peers see the flag so, and balancers show the server {1}".format(
             STATUS[state], "UP" if state == "disabled" else "out"
         ),
@@ -259,19 +255,18 @@ def _not_seen(state, wait, sights, facts):
 
 def prepare(params, connect, run, clock, sleep):
     # type: (Found, Callable[[Found], Any], Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any]) -> Maintenance
-    """The maintenance that the module's parameters describe. connect makes a client of CouchDB, run runs a program."""
+    """Build a Maintenance from module parameters."""
     place = dict(params, **_address(params["up"], params))
     if params["via"] == "cast":
         flag, name, client = _by_cast(params, place, run)
     else:
         flag, name, client = _by_http(params, place, connect)
-    witnesses = [Node(client)] + _peers(params, name, connect) + _balancers(params, place, name)
-    return Maintenance(flag, witnesses, clock, sleep, params["wait"], params["interval"])
+    observers = [Node(client)] + _peers(params, name, connect) + _balancers(params, place, name)
+    return Maintenance(flag, observers, clock, sleep, params["wait"], params["interval"])
 
 
 def _address(given, params):
     # type: (Optional[Found], Found) -> Found
-    """Host and port, from the options of the module where there are none of their own."""
     given = given or {"host": params["host"], "port": None}
     return {"host": given["host"], "port": given["port"] or params["port"]}
 
@@ -282,7 +277,7 @@ def _by_http(params, place, connect):
     name = params["node"] or own_name(asked, params["host"])
     if name is None:
         raise FleetError(
-            "{0} does not tell its Erlang name, and no member lives at exactly this address".format(asked.url),
+            "{0} does not report its Erlang name, and no unique member has this address".format(asked.url),
             "a name, by which its configuration is reached",
             "set node to the name that /_membership shows for it",
             reason="name",
@@ -295,7 +290,7 @@ def _by_http(params, place, connect):
 
 def _check_name(client, name, host):
     # type: (Any, str, str) -> None
-    """/_up of another node would prove nothing. A node that does not answer cannot be another."""
+    """Fail if a different node responds at the address."""
     try:
         found = own_name(client, host)
     except FleetError as error:
@@ -314,10 +309,10 @@ def _check_name(client, name, host):
 def _by_cast(params, place, run):
     # type: (Found, Found, Callable[[List[str]], Any]) -> Tuple[Any, Optional[str], Any]
     if params["state"] == "nolb":
-        raise FleetError("cast knows no state nolb", "enabled or disabled", "set via to http", reason="cast")
+        raise FleetError("cast does not support nolb", "enabled or disabled", "set via to http", reason="cast")
     if params["observers"] and not params["node"]:
         raise FleetError(
-            "cast does not tell the node's Erlang name", "the name, for the observers", "set node", reason="name"
+            "cast does not report the node's Erlang name", "the name, for the observers", "set node", reason="name"
         )
     return CastFlag(params["cast_path"], run), params["node"], connect_locally(place)
 
@@ -330,7 +325,7 @@ def _peers(params, name, connect):
 
 def _balancers(params, place, name):
     # type: (Found, Found, Optional[str]) -> List[Any]
-    """The node's server is the one at its address; where HAProxy shows none, the one with a given name, or with that of the Erlang host."""
+    """Match the node's server by address, or else by a given name or the Erlang host name."""
     given = [_server(text) for text in params["server"]]
     host, port = next((pair for pair in given if ADDRESS.match(pair[0])), (place["host"], place["port"]))
     erlang = (name or "").partition("@")[2]
@@ -352,7 +347,7 @@ def _server(text):
 
 def _page(balancer, params):
     # type: (Found, Found) -> Found
-    """The options of an HAProxy's statistics page as its reader wants them."""
+    """Convert a balancer to the parameters of haproxy.read."""
     return {
         "url": balancer["stats_url"],
         "socket": None,

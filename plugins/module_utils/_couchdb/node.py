@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What one node of CouchDB or Cloudant Local says of itself."""
+"""Query one CouchDB or Cloudant Local node."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,12 +23,12 @@ SECTIONS = ("couchdb", "cloudant")
 KEY = "maintenance_mode"
 
 NODE_API = (2, 0)
-"""The first release with /_node/{name}/; Cloudant Local 1.1.0 has it, 1.0.0.5 is older."""
+"""The first version with /_node/{name}/. Cloudant Local has it from 1.1.0."""
 
 
 def own_name(client, host, resolve=resolve):
     # type: (Client, str, Callable[[str], List[str]]) -> Optional[str]
-    """The Erlang name of the node that answers: as its release tells, else the only member that lives at this host."""
+    """Return the Erlang name that the node reports, or else that of the only member at this host."""
     name = client.node_name()
     if name is not None:
         return name
@@ -52,7 +52,7 @@ def read_flags(client, name):
 
 def read_node(client, host, gather, name=None):
     # type: (Client, str, List[str], Optional[str]) -> Dict[str, Any]
-    """What cloudant_node_info returns for the parts named in gather. name is that of a node which does not tell it."""
+    """Return the result of cloudant_node_info. name is the fallback Erlang name."""
     welcome = client.welcome()
     found = _version(welcome)
     if "up" in gather:
@@ -61,6 +61,8 @@ def read_node(client, host, gather, name=None):
         found["membership"] = client.membership()
     if set(gather) & {"name", "maintenance", "replication"}:
         found.update(_of_name(client, own_name(client, host) or name, gather))
+    if "javascript" in gather:
+        found["javascript_engine"] = client.javascript_engine()
     if "databases" in gather:
         found["database_count"] = len(client.all_dbs())
     return found
@@ -81,7 +83,7 @@ def _version(welcome):
 
 def _of_name(client, name, gather):
     # type: (Client, Optional[str], List[str]) -> Dict[str, Any]
-    """What is asked for by the node's name."""
+    """Read the parts that need the Erlang name."""
     found = {"name": name}  # type: Dict[str, Any]
     asked = name if client.api() >= NODE_API else None
     if "maintenance" in gather:

@@ -2,12 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the copies of the shards of a CouchDB cluster have caught up with each other, as their own checkpoints prove.
+"""Check that shard replicas have caught up with each other.
 
-Every copy pushes its changes to the others, and writes on both sides, in a document _local/shard-sync-..., up to which of
-its sequences it has come. The sequence of every copy is noted at first, and the checkpoints are read afterwards until they
-have come so far. That proves that all that was written before the note has arrived, however much is written meanwhile.
-Comparing with the sequence of the same moment would never pass under load, for a push begins seconds after a write.
+Each replica pushes its changes to the others, and both sides store a checkpoint in _local/shard-sync-*. The check records every
+update sequence once, then polls until the checkpoints reach it. Comparing with the current sequence would never pass under load,
+because a push starts seconds after a write.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -50,24 +49,23 @@ ARGUMENTS = dict(
 GATHER = ["up", "membership", "name"]
 THREADS = 8
 REST = 3
-"""So many times as long as a look takes, the cluster is left alone after it."""
+"""The pause after a poll, as a multiple of its duration."""
 SHOWN = 5
-"""So many pairs that are behind are named."""
+"""Maximum number of lagging pairs in a result."""
 
 ACCOUNT = "default/"
-"""What Cloudant Local writes before the name of a database in its maps."""
+"""Cloudant Local's prefix for database names in shard maps."""
 
 PAIR_KEYS = ("source_node", "source_uuid", "target_node", "target_uuid")
-"""What names the two copies in an entry of a checkpoint."""
 
 Range = collections.namedtuple("Range", ["database", "bounds", "shard", "nodes"])
-"""A range of a database. shard: the name of its copies; nodes: who holds one."""
+"""A shard range, with its shard name and the nodes that hold a replica."""
 
 Copy = collections.namedtuple("Copy", ["node", "uuid", "seq", "documents", "disk_format"])
-"""seq: the sequence of its last change; documents: how many it has, deleted ones among them; disk_format: the version of its file's."""
+"""A shard replica. documents includes deleted ones."""
 
 Pair = collections.namedtuple("Pair", ["part", "source", "target", "at", "wanted"])
-"""How far source has come with target in a range (part); at is None where one of the two copies is not there."""
+"""Replication progress from source to target in a range (part). at is None if a replica is missing."""
 
 
 def is_behind(pair):
@@ -84,12 +82,12 @@ def sequence(value):
         return int(to_native(value, nonstring="simplerepr").partition("-")[0])
     except ValueError:
         raise FleetError(
-            "{0!r} is no update sequence".format(value), "a number, or a text that begins with one", reason="server"
+            "{0!r} is not an update sequence".format(value), "a number, or a text that begins with one", reason="server"
         )
 
 
 class Node(object):
-    """One member. name: what to call it where its release does not tell. Only one thread at a time may ask it."""
+    """One member, not thread-safe. name is the fallback Erlang name."""
 
     def __init__(self, client, host, port, name=None):
         # type: (Any, str, int, Optional[str]) -> None
@@ -101,7 +99,7 @@ class Node(object):
 
     def look(self):
         # type: () -> Found
-        """What it says of the cluster, in the form that member_problems judges."""
+        """Return the node's state for member_problems."""
         found = read_node(self.client, self._host, GATHER)
         self.name = found["name"] or self.name
         self.cloudant = found["product"] == "cloudant"
@@ -111,7 +109,7 @@ class Node(object):
 
     def _jobs(self, connected):
         # type: (List[str]) -> Optional[int]
-        """None where the release does not tell, or the name that was given is not its own: member_problems says so."""
+        """Return None before 2.0 or for a wrong name, which member_problems reports."""
         if self.client.api() < NODE_API or self.name not in connected:
             return None
         return self.client.system(self.name)["internal_replication_jobs"]
@@ -127,13 +125,13 @@ class Node(object):
 
     def copy(self, shard):
         # type: (str) -> Optional[Copy]
-        """Its own copy of a shard; None where it has none (yet)."""
+        """Return the node's replica of a shard, or None."""
         found = self._ask(self.client.shard_info, shard)
         if found is None:
             return None
         if not found.get("uuid") or "update_seq" not in found:
             raise FleetError(
-                "{0} does not tell uuid and update_seq of its copy {1}".format(self.name, shard),
+                "{0} does not report uuid and update_seq of its copy {1}".format(self.name, shard),
                 "the node-local answer of CouchDB 2.0 or later",
                 "check port and node_local_port",
                 reason="server",
@@ -158,7 +156,7 @@ class Node(object):
 
     def _ask(self, question, shard):
         # type: (Callable[[Any, str], Any], str) -> Any
-        """The answer; None where there is no copy, such as that of a database that was deleted a moment ago."""
+        """Return None if the replica is missing, as after its database was deleted."""
         try:
             return question(self.name, shard)
         except FleetError as error:
@@ -168,7 +166,7 @@ class Node(object):
 
 
 class Observation(object):
-    """What one look found."""
+    """The result of one poll."""
 
     def __init__(self, pairs, jobs, differing_maps):
         # type: (List[Pair], Dict[str, Optional[int]], List[str]) -> None
@@ -180,7 +178,7 @@ class Observation(object):
     @property
     def in_sync(self):
         # type: () -> bool
-        """Jobs that wait forbid it. None waiting prove nothing: jobs that have not begun, or that failed, are not counted."""
+        """An empty job queue is necessary but not sufficient: it omits failed and unscheduled jobs."""
         return not self.behind and not self.differing_maps and not any(self.jobs.values())
 
     def describe(self):
@@ -208,7 +206,7 @@ def _shown(pair):
 
 
 class Observer(object):
-    """Looks at a cluster again and again, for what was written before the first look. each applies a function as map does."""
+    """Polls for the writes from before its first poll. each is a map function."""
 
     def __init__(self, nodes, each, subject=None, all_pairs=False, databases=None):
         # type: (List[Node], Callable[..., List[Any]], Optional[str], bool, Optional[List[str]]) -> None
@@ -220,24 +218,36 @@ class Observer(object):
         self._databases = databases
         self._noted = {}  # type: Dict[Tuple[str, str], Copy]
         self._last = {}  # type: Dict[Tuple[str, str, int], int]
+        self._first_maps = None  # type: Optional[List[Dict[str, Found]]]
         self._started = set()  # type: Set[str]
 
     def look(self):
         # type: () -> Observation
         jobs = self._members()
-        maps = self._each(lambda node: node.maps(), self._nodes)
-        witnessed = maps[self._nodes.index(self._witnesses()[0])]
-        ranges = self._ranges(witnessed)
+        maps = self._maps()
+        reference = maps[self._nodes.index(self._observers()[0])]
+        ranges = self._ranges(reference)
         copies = self._note(self._ask([(name, part.shard) for part in ranges for name in part.nodes], Node.copy))
         kept = self._ask([place for place, copy in copies.items() if copy], Node.checkpoints)
         pairs = [self._pair(part, ends, copies, kept) for part in ranges for ends in self._ends(part)]
-        if not pairs and witnessed:
+        if not pairs and reference:
             raise self._nothing_to_compare()
         return Observation(self._measured(pairs), jobs, _differing(maps))
 
+    def _maps(self):
+        # type: () -> List[Dict[str, Found]]
+        """Return each node's shard maps, without the databases created since the first check.
+
+        Like later writes, those reach every connected node anyway, and waiting for them would never end if clients keep creating some.
+        """
+        maps = self._each(lambda node: node.maps(), self._nodes)
+        self._first_maps = self._first_maps or maps
+        known = {_identity(ranges) for found in self._first_maps for ranges in found.values()}
+        return [{name: ranges for name, ranges in found.items() if self._databases or _identity(ranges) in known} for found in maps]
+
     def start(self, databases):
         # type: (Iterable[str]) -> None
-        """Have copies pushed where the release can be told to, once: some sync an idle database not before it is written to."""
+        """Trigger a sync once per database, because some versions sync only after a write."""
         for database in sorted(set(databases) - self._started):
             self._started.add(database)
             self._start(database)
@@ -245,14 +255,14 @@ class Observer(object):
     def _start(self, database):
         # type: (str) -> None
         try:
-            any(node.client.sync_shards(database) for node in self._witnesses())
+            any(node.client.sync_shards(database) for node in self._observers())
         except FleetError as error:
-            if error.facts.get("reason") != "not-found":  # it was deleted meanwhile
+            if error.facts.get("reason") != "not-found" and database in self._observers()[0].maps():  # else deleted meanwhile
                 raise
 
-    def _witnesses(self):
+    def _observers(self):
         # type: () -> List[Node]
-        """The nodes, the one in question last: it does not know of databases that were made while it was away."""
+        """Return the nodes with the subject last, because it may lack databases created while it was down."""
         return sorted(self._nodes, key=lambda node: node.name == self._subject)
 
     def _members(self):
@@ -262,7 +272,7 @@ class Observer(object):
         problems = [problem for problem in member_problems(found, None) if not self._is_expected(problem)]
         if problems:
             raise FleetError(
-                "The copies of a cluster that is not whole cannot be compared. {0}".format(
+                "Cannot compare replicas in an unhealthy cluster. {0}".format(
                     " ".join(problem["message"].rstrip(".") + "." for problem in problems)
                 ),
                 reason="members",
@@ -318,10 +328,10 @@ class Observer(object):
     def _nothing_to_compare(self):
         # type: () -> FleetError
         return FleetError(
-            "There is nothing to compare: no range has two copies{0}".format(
+            "There is nothing to compare: no range has two replicas{0}".format(
                 ", one of them on {0}".format(self._subject) if self._subject else ""
             ),
-            "at least one pair of copies, as a proof",
+            "at least one pair of replicas",
             "leave out the comparison for a cluster of one node; else see whether the node has lost its name or its shards",
             reason="shards",
         )
@@ -342,7 +352,7 @@ class Observer(object):
 
     def _note(self, copies):
         # type: (Dict[Tuple[str, str], Optional[Copy]]) -> Dict[Tuple[str, str], Optional[Copy]]
-        """The copies as they were at first sight; another file in place of one is another copy."""
+        """Return the replicas as first seen. A replaced file counts as a new replica."""
         for place, copy in copies.items():
             if copy and (place not in self._noted or self._noted[place].uuid != copy.uuid):
                 self._noted[place] = copy
@@ -370,7 +380,7 @@ class Observer(object):
 
     def _measured(self, pairs):
         # type: (List[Pair]) -> List[Pair]
-        """The pairs, with the last change of a document wanted and not what a copy counts beside it, such as its _security."""
+        """Lower each target to the last document change, because checkpoints do not count changes such as _security."""
         unknown = {
             (pair.source, pair.part.shard, pair.wanted) for pair in pairs if is_behind(pair) and pair.at is not None
         } - set(self._last)
@@ -383,13 +393,15 @@ class Observer(object):
         ]
 
 
+def _identity(ranges):
+    # type: (Found) -> str
+    """Return NAME.CREATION_TIME of a database, which survives shard moves and splits."""
+    return next((shard.split("/", 2)[-1] for shard, _nodes in ranges.values()), "")
+
+
 def _reached(entries, source, target):
     # type: (List[Found], Copy, Copy) -> int
-    """Up to which sequence source has come with target, as one of the two keeps it.
-
-    Both keep it, and the lower one is where the next push begins: a copy that was put back from a backup knows of less. The
-    identities count, for a copy that was lost and made anew has the name of the old one and nothing in it.
-    """
+    """Return the checkpointed source sequence on one side. The uuids must match: a recreated replica has the same name."""
     wanted = (source.node, source.uuid, target.node, target.uuid)
     found = [sequence(entry.get("source_seq")) for entry in entries if tuple(entry.get(key) for key in PAIR_KEYS) == wanted]
     return max(found or [0])
@@ -404,7 +416,7 @@ def _differing(maps):
 
 def watch(observer, limit, interval, clock, sleep):
     # type: (Observer, float, float, Callable[[], float], Callable[[float], Any]) -> Observation
-    """The first look that finds all in sync, or the one at the limit. Between two looks, copies that lag are pushed."""
+    """Poll until all replicas are in sync or the limit expires, and return the last result."""
     deadline = clock() + limit
     while True:
         begun = clock()
@@ -418,7 +430,7 @@ def watch(observer, limit, interval, clock, sleep):
 
 def compare(params, connect, check_mode, clock, sleep):
     # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any]) -> Found
-    """What cloudant_sync returns. connect makes a client of one node out of the module's parameters."""
+    """Return the result of cloudant_sync."""
     begun = clock()
     if not params["nodes"]:
         raise FleetError("No nodes are given", "the address of every member", "set nodes", reason="members")

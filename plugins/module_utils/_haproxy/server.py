@@ -51,7 +51,7 @@ def ensure(params, check_mode, clock, sleep):
     if changed:
         (_by_socket if params["socket"] else _by_page)(params, row["svname"], check_mode)
     if not check_mode:
-        row, others = _prove(params, clock, sleep)
+        row, others = _verify(params, clock, sleep)
     return {"changed": changed, "former": former, "server": shown(row), "others_up": [one["svname"] for one in others if is_up(one)]}
 
 
@@ -65,7 +65,7 @@ def _look(params):
 
 def _by_socket(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
-    """Without a state, HAProxy changes nothing, and names the states to those only who may set them."""
+    """A command without a state changes nothing, but still checks the permission."""
     state = "" if check_mode else params["state"]
     said = ask_socket(params, "set server {0}/{1} state {2}".format(params["backend"], name, state)).strip()
     if "ermission denied" in said:
@@ -76,7 +76,7 @@ def _by_socket(params, name, check_mode):
 
 def _by_page(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
-    """The page has its form for those only who may use it. It tells by the address to which it redirects whether it did as told."""
+    """Only administrators see the form. The redirect's location holds the result."""
     if check_mode:
         said = "DONE" if "<select name=action>" in ask_page(params).text else "DENY"
     else:
@@ -103,9 +103,9 @@ def _refused(where, said):
     )
 
 
-def _prove(params, clock, sleep):
+def _verify(params, clock, sleep):
     # type: (Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> Tuple[Row, List[Row]]
-    """See that HAProxy shows the state, and wait for its effect: a server that is ready comes up, and any other loses its sessions."""
+    """Verify the state, and wait until the server is up (ready) or has no sessions."""
     wanted = params["state"]
     deadline = clock() + params["wait"]
     while True:

@@ -50,7 +50,7 @@ OUT = ("NOLB", "MAINT", "DRAIN", "DOWN")
 
 def spec(**options):
     # type: (**Any) -> Dict[str, Any]
-    """What AnsibleModule is given by a module that asks an HAProxy; options are its own."""
+    """Return the AnsibleModule arguments, with the module's own options."""
     arguments = {
         "url": {"type": "str"},
         "socket": {"type": "path"},
@@ -143,7 +143,7 @@ def is_up(row):
 
 def asks(row):
     # type: (Row) -> bool
-    """Whether the server has a say in what its check finds. Checks without HTTP (L4, L6) see only that its port is open."""
+    """Return whether the server has an HTTP health check. L4 and L6 checks only see an open port."""
     return row["status"] != "no check" and not (row.get("check_status") or "").startswith(("L4OK", "L6OK"))
 
 
@@ -247,7 +247,7 @@ def shown(row):
 
 def ask_socket(params, command):
     # type: (Dict[str, Any], str) -> str
-    """What HAProxy says to a command."""
+    """Send a command and return the response."""
     path = params["socket"]
     connection = socket.socket(socket.AF_UNIX)
     connection.settimeout(params["timeout"])

@@ -22,7 +22,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MASK = "***"
-SECRET_FLAG = re.compile(r"password|passwd|passphrase|secret|token|(^|[-_.])pass$", re.IGNORECASE)
+SECRET_FLAG = re.compile(r"password|passwd|passphrase|secret|token|cookie|(^|[-_.])pass$", re.IGNORECASE)
 SECRET_VARIABLE = re.compile(r"secret|password|token|key", re.IGNORECASE)
 URL_LOGIN = re.compile(r"(://[^/@:\s]*):[^/@\s]*@")
 INTERPRETER = re.compile(r"^(python|pypy|perl|ruby|bash|dash|sh)[\d.]*$")

@@ -47,10 +47,10 @@ def differences(shown, files, process, proc="/proc"):
     directory = "{0}/{1}".format(proc, process["pid"])
     then = environment(shown.get("Environment", ""), files)
     found = list(_user(shown, process))
-    found += _arguments(shown, then, _words(directory, "cmdline"), process["exe"])
-    found += _variables(then, dict(entry.partition("=")[::2] for entry in _words(directory, "environ")))
+    found += _arguments(shown, then, proc_words(directory, "cmdline"), process["exe"])
+    found += _variables(then, dict(entry.partition("=")[::2] for entry in proc_words(directory, "environ")))
     found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text(directory + "/limits"))
-    return found + ["{0} was changed since".format(path) for path in _newer(_words(directory, "cmdline"), process["started"])]
+    return found + ["{0} was changed since".format(path) for path in _newer(proc_words(directory, "cmdline"), process["started"])]
 
 
 def environment(stated, files):
@@ -78,7 +78,7 @@ def _split(text):
         return text.split()
 
 
-def _words(directory, name):
+def proc_words(directory, name):
     # type: (str, str) -> List[str]
     """Split a NUL-separated file in /proc; empty if it is unreadable."""
     try:
@@ -88,16 +88,22 @@ def _words(directory, name):
     return [word for word in text.split("\0") if word]
 
 
-def _command(shown):
+def start_command(shown):
     # type: (Dict[str, str]) -> List[str]
     """Return the start command in { path=... ; argv[]=... ; ... }."""
     match = re.search(r"argv\[\]=(.*?) ;", shown.get("ExecStart", "") + " ;")
     return match.group(1).split() if match else []
 
 
+def start_arguments(shown, variables):
+    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    """Return the arguments of the start command with its variables expanded."""
+    return _split(VARIABLE.sub(lambda match: variables.get(match.group(1) or match.group(2), ""), " ".join(start_command(shown)[1:])))
+
+
 def _program(shown):
     # type: (Dict[str, str]) -> str
-    words = _command(shown)
+    words = start_command(shown)
     return words[0].lstrip("@-:+!") if words else ""
 
 
@@ -116,8 +122,7 @@ def _arguments(shown, then, args, exe):
     name = os.path.basename(exe)
     if not args or os.path.basename(_program(shown)) != name:
         return []
-    text = VARIABLE.sub(lambda match: then.get(match.group(1) or match.group(2), ""), " ".join(_command(shown)[1:]))
-    wanted, running = _split(text), args[names.index(name) + 1 if name in names else 1 :]
+    wanted, running = start_arguments(shown, then), args[names.index(name) + 1 if name in names else 1 :]
     if wanted == running:
         return []
     told = [" ".join(procfs.mask_args(words)) or "no arguments" for words in (running, wanted)]

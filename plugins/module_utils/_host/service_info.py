@@ -83,7 +83,7 @@ def systemd_service(name, shown, processes, by_script, root=""):
     main = int(first.get("MainPID", 0)) or _unit_process(first["Id"], processes, root)
     user = first.get("User") or by_script["user"] or _of(processes, main, "user")
     files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
-    environment_files = by_script["environment_files"] if generated else _environment_files(shown, root)
+    environment_files = by_script["environment_files"] if generated else unit_environment_files(shown, root)
     served = [process for process in processes if process["pid"] == main and not generated]
     return {
         "name": name,
@@ -200,7 +200,7 @@ def _command(values):
     return " ".join(procfs.mask_args(match.group(1).split(" "))) if match else None
 
 
-def _environment_files(shown, root):
+def unit_environment_files(shown, root):
     # type: (Dict[str, List[str]], str) -> List[str]
     """Return the environment files that exist. systemd before 240 shows them under the singular name; they may be patterns."""
     values = shown.get("EnvironmentFiles", []) + shown.get("EnvironmentFile", [])

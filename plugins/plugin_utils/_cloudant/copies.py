@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the copies of a cluster are in sync, from what every node recorded of its own (cloudant_copies_info)."""
+"""Evaluate the results of cloudant_copies_info."""
 
 from __future__ import annotations
 
@@ -18,11 +18,10 @@ Results = Sequence[Mapping[str, Any] | None]
 
 
 def compared(later: Results, earlier: Results, subject: str | None = None) -> dict[str, Any]:
-    """Return what cloudant_sync would: in_sync, pairs, pending, behind, differing_maps and jobs; or msg and reason.
+    """Return a result like that of cloudant_sync, or msg and reason.
 
-    Both lists are results of cloudant_copies_info from all members, the earlier one recorded before the later one began. The
-    checkpoints of the later are compared with the sequences of the earlier, which proves that all that was written before
-    has arrived. The same list twice will do where nobody writes. subject is the node whose pairs count, as in cloudant_sync.
+    Both lists hold a result for every member. The later checkpoints must have reached the earlier sequences.
+    subject limits the check to one node's pairs.
     """
     try:
         return _compared(_recordings(later), _recordings(earlier), subject)
@@ -30,54 +29,14 @@ def compared(later: Results, earlier: Results, subject: str | None = None) -> di
         return {**error.facts, "msg": str(error)}
 
 
-def gone_back(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
-    """Return what is wrong with copies that no other node has, since the node left the service: nobody wrote to them meanwhile.
-
-    Both are results of cloudant_copies_info with sole; before is {} where the server was gone when the node was found. A start of the
-    server may add a change of its own; nothing takes one away.
-    """
-    now = _shards(after)
-    return [f"{shard} {wrong}" for shard, was in _shards(before).items() if (wrong := _gone_back(was, now.get(shard)))]
-
-
-def _shards(result: Mapping[str, Any]) -> Recording:
-    shards: Recording = result["copies"]["shards"] if result else {}
-    return shards
-
-
-def _gone_back(was: Recording, now: Recording | None) -> str:
-    if now is None:
-        return "is not there"
-    if now["uuid"] != was["uuid"]:
-        return "is another file than before"
-    for key, what in (("update_seq", "changes"), ("documents", "documents")):
-        if now[key] < was[key]:
-            return f"has {now[key]} {what}, and had {was[key]}"
-    return ""
-
-
-def without_baseline(before: Mapping[str, Any], after: Mapping[str, Any]) -> list[str]:
-    """List the unreplicated shards that cannot be compared because no baseline was recorded."""
-    return [] if before else [f"{shard}: the server was down when its baseline was due" for shard in _shards(after)]
-
-
-def counted(result: Mapping[str, Any]) -> dict[str, int]:
-    """Return how much a recording of cloudant_copies_info holds."""
-    shards = _shards(result)
-    return {"sole_copies": len(shards), "documents": sum(copy["documents"] for copy in shards.values())}
-
-
 def formats(result: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the format of the files of each database of which a recording has copies."""
-    copies = _shards(result)
-    ranges = [(name, shard) for name, found in result["copies"]["maps"].items() for shard, _nodes in found.values()]
-    return {name: copies[shard]["disk_format"] for name, shard in ranges if shard in copies}
-
-
-def shares(result: Mapping[str, Any]) -> bool:
-    """Say whether there is a range of which this node and another one have copies."""
-    name, maps = result["copies"]["name"], result["copies"]["maps"].values()
-    return any(name in nodes and len(nodes) > 1 for ranges in maps for _shard, nodes in ranges.values())
+    """Return the newest disk format among the recorded shards of each database."""
+    copies = result["copies"]["shards"]
+    return {
+        name: max(found)
+        for name, ranges in result["copies"]["maps"].items()
+        if (found := [copies[shard]["disk_format"] or 0 for shard, _nodes in ranges.values() if shard in copies])
+    }
 
 
 def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject: str | None) -> dict[str, Any]:
@@ -110,9 +69,9 @@ def _recordings(results: Results) -> list[Recording]:
 def _recording(result: Mapping[str, Any], place: str) -> Recording:
     if "copies" not in result:
         raise FleetError(
-            f"Result {place} tells of no copies: {result.get('msg', 'nothing was recorded')}",
+            f"Result {place} has no shards: {result.get('msg', 'nothing was recorded')}",
             "a result of cloudant_copies_info from every member",
-            "mend that node, and record all members again",
+            "fix that node, and record all members again",
             reason=result.get("reason", "unreachable"),
         )
     recording: Recording = result["copies"]

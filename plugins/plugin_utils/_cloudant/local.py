@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is particular to Cloudant Local: no traffic, an installer of its own, names and copies that only the node itself tells of."""
+"""Checks specific to Cloudant Local."""
 
 from __future__ import annotations
 
@@ -22,10 +22,7 @@ _NAME = re.compile(r"^\s*-name\s+(\S+)", re.MULTILINE)
 
 
 def erlang_names(results: Sequence[Facts], change: Facts) -> list[str]:
-    """Return the name in each vm.args, results of slurp; empty where it could not be read, or sets none.
-
-    The first is the node's own, which was noted with a change: one that was cut off may have taken the file away.
-    """
+    """Return the name in each slurped vm.args, or "". The first falls back to the maintenance record."""
     names = [_erlang_name(result.get("content") or "") for result in results]
     return [names[0] or change.get("node", ""), *names[1:]]
 
@@ -36,13 +33,10 @@ def _erlang_name(content: str) -> str:
 
 
 def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
-    """Return what a page of a balancer (haproxy_info) shows in place of a state, enabled or disabled; an empty text where it shows it.
-
-    names are those that the node's server may have, and the addresses.
-    """
+    """Return an error unless a result of haproxy_info shows the node, known by names, in the maintenance state."""
     where = page.get("item", {}).get("stats_url") or "The balancer"
     if "backends" not in page:
-        return f"{where} cannot be asked: {page.get('msg') or 'no reason was given'}"
+        return f"{where} is unreachable: {page.get('msg') or 'no reason was given'}"
     servers = [server for backend in page["backends"] for server in backend["servers"]]
     own = [server for server in servers if {server["name"], _host(server["address"])} & set(names)]
     if len(own) != 1:
@@ -58,7 +52,7 @@ def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
 
 
 def of_servers(pages: Sequence[Facts], names: Sequence[str]) -> list[Finding]:
-    """Return the findings about balancers that do not show the server of a node as UP that serves; pages are results of haproxy_info."""
+    """Return findings for balancers that do not show the node as UP."""
     told = [not_shown(page, names, "disabled") for page in pages if "backends" in page]
     return [_of_server(text) for text in told if text]
 
@@ -73,16 +67,13 @@ def _host(address: str | None) -> str | None:
 
 
 def of_traffic(before: Sequence[Facts], after: Sequence[Facts], is_off: bool) -> list[Finding]:
-    """Return the findings about production traffic: said to be off, and not to be seen between two looks at the balancers.
-
-    before and after are results of haproxy_info. Their checks of servers are no requests.
-    """
+    """Return findings unless traffic is declared off and the request counters did not grow. Health checks are not counted."""
     if not is_off:
         return [
             finding(
                 "traffic-not-off",
                 "error",
-                "Cloudant Local does not support upgrades of a cluster with production traffic, and nobody said that it is off",
+                "Cloudant Local does not support upgrades of a cluster with production traffic, and cloudant_db_traffic_is_off is not set",
                 "take the applications off the cluster, or go to a new cluster; then set cloudant_db_traffic_is_off=true",
             )
         ]
@@ -102,7 +93,7 @@ def _unseen(page: Facts) -> Finding:
     return finding(
         "traffic-unseen",
         "error",
-        f"{page['item']['stats_url']} cannot be asked whether traffic is off",
+        f"{page['item']['stats_url']} is unreachable, so traffic cannot be checked",
         "see that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
     )
 
@@ -111,7 +102,7 @@ def _busy(page: Facts, requests: int) -> Finding:
     return finding(
         "traffic",
         "error",
-        f"{page['item']['stats_url']} shows {numbered(requests, 'request')} from clients since the look before, so that traffic is not off",
+        f"{page['item']['stats_url']} shows {numbered(requests, 'request')} from clients since the previous check",
         "take the applications off the cluster; Cloudant Local does not support upgrades of a cluster with traffic",
     )
 
@@ -133,17 +124,17 @@ def of_installer(offer: Facts, package: Facts, system: Facts) -> list[Finding]:
             finding(
                 "package-system",
                 "blocker",
-                f"The installer is made for {offer['system']}, and the node is {_system(system)}. It is run only when the old release is"
+                f"The installer is made for {offer['system']}, and the node is {_system(system)}. It is run only when the old version is"
                 " gone",
                 "give the one for the node's system, or put package-system into fleet_accept if IBM names that one so",
             )
         )
-    if not (package or {}).get("sha256"):
+    if not (offer.get("checksum_verified") or (isinstance(package, Mapping) and package.get("sha256"))):
         found.append(
             finding(
                 "package-unproved",
                 "warning",
-                "Nothing proves that the installer is whole, which shows only when the old release is gone",
+                "The installer has no checksum, and runs only after the old version is uninstalled",
                 "give the sha256 in fleet_package",
             )
         )
@@ -161,27 +152,24 @@ def _system(system: Facts) -> str:
 
 
 def one_way(node: Facts) -> list[Finding]:
-    """Return why a node does not go back."""
+    """Return the finding that refuses a rollback."""
     return [
         finding(
             "one-way",
             "error",
-            f"Cloudant Local cannot go back from {node['version']} to an earlier release",
-            "bring the data into a new cluster of the older release by replication",
+            f"Cloudant Local cannot roll back from {node['version']} to an earlier version",
+            "replicate the data into a new cluster of the old version",
         )
     ]
 
 
 def cut_off(change: Facts, installation: Facts | None) -> dict[str, Any]:
-    """Return a change of a node that was noted, {} for none, with whether it is one_way: it got as far as uninstalling the old release.
-
-    installation is what node_info found of the last one.
-    """
+    """Add one_way to a recorded change: whether the uninstallation has started."""
     return {**change, "one_way": (installation or {}).get("id") == change["id"]} if change else {}
 
 
 def not_in_sync(compared: Facts, limit: int) -> str:
-    """Return what is wrong with copies that could not be compared, or have not caught up after so many seconds."""
+    """Describe replicas that could not be compared or did not catch up within the limit."""
     if compared.get("msg"):
         return str(compared["msg"])
     pairs = compared["pairs"]
@@ -191,7 +179,7 @@ def not_in_sync(compared: Facts, limit: int) -> str:
     )
     maps = ", ".join(compared["differing_maps"])
     return (
-        f"After {limit} s, {pairs['done']} of {pairs['total']} pairs of copies have caught up. Behind: {behind or 'none'}. Known to some"
+        f"After {limit} s, {pairs['done']} of {pairs['total']} replica pairs have caught up. Behind: {behind or 'none'}. Known to some"
         f" nodes only: {maps or 'none'}. Waiting jobs: {compared['jobs']}. What to do: look for mem3_sync in the logs of the nodes, and run"
         " again"
     )

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import OF_THE_CLUSTER, document_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db import of_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, numbered, some
 
 Facts = Mapping[str, Any]

@@ -1,5 +1,5 @@
 ---
-# Described in meta/argument_specs.yml. What is empty is found.
+# Described in meta/argument_specs.yml.
 cloudant_db_flavour: couchdb
 cloudant_db_package: "{{ 'cloudant-dbnode' if cloudant_db_flavour == 'cloudant' else 'couchdb' }}"
 cloudant_db_service: "{{ cloudant_db_flavour }}"
@@ -21,3 +21,4 @@ cloudant_db_server: ""
 cloudant_db_maintenance_wait: 60
 cloudant_db_sync_limit: 3600
 cloudant_db_ready_timeout: 600
+cloudant_db_check_views: true

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   detect:
-    short_description: Find out which release a database node runs, and who is in its cluster
+    short_description: Detect the version of a database node and its cluster members
     description:
       - Changes nothing. Sets C(fleet_node) and C(cloudant_db_node).
     author: dbfleet contributors
@@ -22,17 +22,15 @@ argument_specs:
         type: str
         default: O(cloudant_db_flavour)
       cloudant_db_etc_dir:
-        description: Folder of the configuration on the node. What is in it, but for C(default.ini) and C(default.d), is carried over.
+        description: The configuration directory. Everything except C(default.ini) and C(default.d) is preserved.
         type: path
         default: C(/opt/couchdb/etc), or C(/opt/cloudant/etc)
       cloudant_db_weatherreport:
-        description: The product's own diagnosis on the node. Where it is not there, nothing is asked.
+        description: Path of weatherreport on the node. The check is skipped if it is missing.
         type: path
-        default: C(bin/weatherreport) beside the folder of the configuration
+        default: C(bin/weatherreport) next to the configuration directory
       cloudant_db_traffic_is_off:
-        description:
-          - Whether production traffic was taken off the cluster. Cloudant Local supports no upgrade otherwise, and such a run is refused.
-          - Requests that the load balancers count all the same are refused too.
+        description: Confirms that the cluster has no production traffic, which Cloudant Local requires. The load balancers' counters must agree.
         type: bool
         default: false
       cloudant_db_traffic_watch:
@@ -48,7 +46,7 @@ argument_specs:
         type: int
         default: 5984
       cloudant_db_ssl:
-        description: Whether that port speaks HTTPS.
+        description: Whether the port uses HTTPS.
         type: bool
         default: false
       cloudant_db_validate_certs:
@@ -56,7 +54,7 @@ argument_specs:
         type: bool
         default: true
       cloudant_db_ca_path:
-        description: Path, on the host that asks, of the CA certificates to verify with.
+        description: File of CA certificates on O(cloudant_db_delegate).
         type: str
         default: Those of the Python library requests
       cloudant_db_admin_user:
@@ -69,15 +67,15 @@ argument_specs:
         default: ""
         no_log: true
       cloudant_db_timeout:
-        description: Upper limit in seconds for one answer.
+        description: Timeout in seconds for one response. Increase it if a view is slow on its sample.
         type: int
         default: 30
       cloudant_db_delegate:
-        description: The host from which nodes and load balancers are asked. C(localhost) is the controller. It needs the Python library C(requests).
+        description: The host that queries nodes and load balancers. C(localhost) is the controller.
         type: str
         default: localhost
       cloudant_db_balancers:
-        description: Every HAProxy in front of the cluster. Each has to show the node out of service before it is touched, and back afterwards.
+        description: Every HAProxy in front of the cluster. Each must show the node as out of rotation before the upgrade, and as up afterwards.
         type: list
         elements: dict
         default: []
@@ -109,57 +107,55 @@ argument_specs:
         type: str
         default: ""
       cloudant_db_maintenance_wait:
-        description: Seconds until everybody has to see that the node left the service, or came back.
+        description: Seconds to wait for peers and load balancers to see a change of maintenance mode, and for C(_security) to agree.
         type: int
         default: 60
+      cloudant_db_check_views:
+        description: Whether to compare CouchDB's views on sample documents. Each distinct design document adds to the time out of rotation.
+        type: bool
+        default: true
       cloudant_db_sync_limit:
-        description: Seconds until the node has to have caught up.
+        description: Seconds to wait for the node to catch up.
         type: int
         default: 3600
       cloudant_db_ready_timeout:
-        description: Upper limit in seconds for the start of the server.
+        description: Seconds to wait for the server to start.
         type: int
         default: 600
   preflight:
     author: dbfleet contributors
-    short_description: Ask every node of the cluster and every load balancer whether all is well
+    short_description: Check the node, its cluster and the load balancers
     description:
       - Changes nothing. Sets C(fleet_findings).
     options: *options
   stage:
     author: dbfleet contributors
     short_description: Stage both packages
-    description:
-      - Changes nothing but the state folder. Fails where the change would.
+    description: Changes only the state directory, and runs the installation in check mode.
     options: *options
   backup:
     author: dbfleet contributors
-    short_description: Copy the configuration, and note the members and who may use each database
-    description:
-      - Changes nothing but the state folder. Fails where the cluster is not whole now.
+    short_description: Back up the configuration, and record members, _security and disk formats
+    description: Changes only the state directory. Fails if the cluster is unhealthy.
     options: *options
   upgrade:
     author: dbfleet contributors
-    short_description: Take the node out of service, change its release, bring it back when it has caught up
-    description:
-      - Where the new release does not come to serve, the node goes back. One that serves it and has not caught up stays in maintenance, and one
-        of Cloudant Local where it is, until the run goes on. Sets C(fleet_swap).
+    short_description: Upgrade the node in maintenance mode, and return it to service once it has caught up
+    description: Rolls back if the new CouchDB does not start. After other failures a cluster member stays in maintenance mode. Sets C(fleet_swap).
     options: *options
   verify:
     author: dbfleet contributors
-    short_description: Prove that the node serves the target
+    short_description: Verify that the node serves the target version
     description:
       - Changes nothing.
     options: *options
   rollback:
     author: dbfleet contributors
-    short_description: Put the old release back, or bring a node back into service that a dead run left in maintenance
-    description:
-      - The node comes back only when it has caught up.
+    short_description: Restore the old version, or recover a node after an interrupted run
+    description: The node returns to service once it has caught up.
     options: *options
   remote:
     author: dbfleet contributors
-    short_description: Bring a node back into service that Ansible does not reach
-    description:
-      - Runs elsewhere. Adds to C(fleet_unreachable) what became of it.
+    short_description: Return a node without SSH access to service
+    description: Uses only the HTTP API, and appends the result to C(fleet_unreachable).
     options: *options

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of the database nodes of Apache CouchDB 2 and 3, one by one
+  description: Rolling upgrade of Apache CouchDB and Cloudant Local database nodes
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -1,23 +1,23 @@
 ---
-# In a large fleet the look at the cluster may be hours ago.
-- name: Ask every node of the cluster
-  ansible.builtin.import_tasks: cluster.yml
+# In a large fleet, preflight may have run hours ago.
+- name: Query the cluster
+  ansible.builtin.import_tasks: query_cluster.yml
 
-- name: Fail where something speaks against taking the node out now
+- name: Require a healthy cluster before taking the node out
   ansible.builtin.fail:
-    msg: "{{ __cloudant_db_against | join('; ') }}"
-  when: __cloudant_db_against | length > 0
+    msg: "{{ __cloudant_db_blockers | join('; ') }}"
+  when: __cloudant_db_blockers | length > 0
   vars:
     __cloudant_db_found: "{{ __cloudant_db_cluster | dbfleet.upgrade.cloudant_db('of_cluster', cloudant_db_node | dbfleet.upgrade.cloudant_db('own_name')) }}"
-    __cloudant_db_against: "{{ __cloudant_db_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
+    __cloudant_db_blockers: "{{ __cloudant_db_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
 
-- name: See that no client came since the checks
+- name: Check for client traffic since preflight
   when: cloudant_db_flavour == 'cloudant' and not cloudant_db_node.resume
   block:
-    - name: Ask the load balancers
-      ansible.builtin.include_tasks: balancers.yml
+    - name: Query the load balancers
+      ansible.builtin.include_tasks: query_balancers.yml
 
-    - name: Fail where one did
+    - name: Require that traffic is still off
       ansible.builtin.fail:
         msg: "{{ __cloudant_db_traffic | dbfleet.upgrade.fleet('speaking_against', []) | join('; ') }}"
       when: __cloudant_db_traffic | length > 0
@@ -31,13 +31,13 @@
     attempt: "{{ hostvars['localhost'].fleet_run.id if not cloudant_db_node.resume else omit }}"
   register: __cloudant_db_copies
 
-- name: Note what has to be the same afterwards
+- name: Record members, _security and disk formats
   dbfleet.upgrade.node_note:
     path: "{{ cloudant_db_backup_dir }}/cluster.json"
     content: "{{ __cloudant_db_cluster | dbfleet.upgrade.cloudant_db('record') | to_json }}"
   when: not cloudant_db_node.resume
 
-- name: Note what was kept
+- name: Record the backup
   ansible.builtin.set_fact:
     fleet_backup:
       kind: configuration
@@ -45,4 +45,4 @@
       bytes: "{{ __cloudant_db_copies.bytes | int }}"
       files: "{{ __cloudant_db_copies.files | length }}"
       verified: true
-    fleet_phase_detail: "{{ __cloudant_db_copies.files | length }} files copied; the cluster is whole, its members and who may use each database are noted"
+    fleet_phase_detail: "{{ __cloudant_db_copies.files | length }} files copied; members, _security and disk formats recorded"

@@ -1,5 +1,5 @@
 ---
-- name: Ask whether the way back can be had
+- name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: "{{ cloudant_db_package }}"
     version: "{{ cloudant_db_node.version }}"
@@ -11,22 +11,14 @@
   failed_when: false
   when: not fleet_rollback_package
 
-- name: Note a way back that cannot be had
+- name: Check the configuration against the new version
   ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_way_back | dbfleet.upgrade.cloudant_db('of_way_back')) }}"
-  vars:
-    __cloudant_db_way_back: "{{ fleet_packages.old if fleet_rollback_package else __cloudant_db_back }}"
+    fleet_findings: "{{ fleet_findings + (__cloudant_db_config | dbfleet.upgrade.cloudant_db('of_start', fleet_target_version))
+      + (__cloudant_db_config.files | dbfleet.upgrade.cloudant_db('behavior_findings', cloudant_db_node.version, fleet_target_version))
+      + (cloudant_db_node.server | dbfleet.upgrade.cloudant_db('engine_findings', __cloudant_db_config.files, cloudant_db_offer, fleet_target_version)) }}"
+  when: cloudant_db_node.server is not none
 
-- name: Note what would keep the new release from starting
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_config | dbfleet.upgrade.cloudant_db('of_start', fleet_target_version)) }}"
-  when: __cloudant_db_config is defined
-
-- name: Note that the new release is kept to what the old one can read
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (cloudant_db_node.version | dbfleet.upgrade.cloudant_db('of_new_formats', fleet_target_version)) }}"
-
-- name: See which files of the release were changed
+- name: Find edited package files
   ansible.builtin.command:
     argv: "{{ (fleet_node.package_manager == 'rpm') | ternary(['rpm', '--verify'], ['dpkg', '--verify']) + [cloudant_db_package] }}"
   register: __cloudant_db_verified
@@ -34,11 +26,13 @@
   changed_when: false
   failed_when: false
 
-- name: Note settings that will be gone
+- name: Check edited defaults, the rollback package and disk formats
   ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_verified | dbfleet.upgrade.cloudant_db('of_defaults', cloudant_db_etc_dir)) }}"
+    fleet_findings: "{{ fleet_findings + (__cloudant_db_verified | dbfleet.upgrade.cloudant_db('of_defaults', cloudant_db_etc_dir))
+      + ((fleet_packages.old if fleet_rollback_package else __cloudant_db_back) | dbfleet.upgrade.cloudant_db('of_way_back'))
+      + (cloudant_db_node.version | dbfleet.upgrade.cloudant_db('of_new_formats', fleet_target_version)) }}"
 
-- name: See whether the new release can be installed
+- name: Check that the package can be installed
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: installable

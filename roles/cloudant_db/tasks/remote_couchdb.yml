@@ -1,28 +1,29 @@
 ---
-- name: Ask the node over HTTP
-  ansible.builtin.include_tasks: ask.yml
+- name: Resolve the node's address
+  ansible.builtin.include_tasks: resolve_address.yml
 
-- name: Note where the members of its cluster answer
+- name: Query the node
+  ansible.builtin.include_tasks: query_node.yml
+
+- name: Record the members' addresses
   ansible.builtin.set_fact:
     cloudant_db_node:
-      name: "{{ __cloudant_db_answer.name | default('', true) }}"
-      nodes: "{{ __cloudant_db_members | dbfleet.upgrade.cloudant_db('addresses', hostvars, cloudant_db_port) }}"
-  vars:
-    __cloudant_db_members: "{{ inventory_hostname | dbfleet.upgrade.fleet('members', hostvars, groups[fleet_group | default('all')]) }}"
+      name: "{{ __cloudant_db_server.name | default('', true) }}"
+      nodes: "{{ cloudant_db_hosts | dbfleet.upgrade.cloudant_db('addresses', hostvars, cloudant_db_port) }}"
 
-- name: Ask every node of the cluster
-  ansible.builtin.include_tasks: cluster.yml
+- name: Query the cluster
+  ansible.builtin.include_tasks: query_cluster.yml
   vars:
     cloudant_db_databases: false
 
-- name: See whether the node is in maintenance, and which one it is
+- name: Identify the node if it is in maintenance mode
   ansible.builtin.set_fact:
-    cloudant_db_stranded: "{{ __cloudant_db_cluster | dbfleet.upgrade.cloudant_db('stranded', __cloudant_db_answer) }}"
+    cloudant_db_stranded: "{{ __cloudant_db_cluster | dbfleet.upgrade.cloudant_db('stranded', __cloudant_db_server) }}"
 
-- name: Bring it back
+- name: Return the node to service
   when: cloudant_db_stranded | length > 0
   block:
-    - name: Wait until it has caught up
+    - name: Wait until the node has caught up
       ansible.builtin.include_tasks: sync_over_http.yml
       vars:
         cloudant_db_name: "{{ cloudant_db_stranded }}"
@@ -30,7 +31,7 @@
         - "'sync-unproved' not in fleet_accept"
         - cloudant_db_node.nodes | length > 1
 
-    - name: Remove its flag through a peer, or through itself where it is alone
+    - name: Disable maintenance mode, through a peer if there is one
       dbfleet.upgrade.cloudant_maintenance:
         state: disabled
         host: "{{ (cloudant_db_node.nodes | last).host }}"
@@ -49,16 +50,16 @@
       vars:
         ansible_become: false
 
-    - name: Tell
+    - name: Report the recovery
       ansible.builtin.set_fact:
-        fleet_unreachable: "{{ __cloudant_db_why }}. It was brought back into service through {{ (cloudant_db_node.nodes | last).host }}"
+        fleet_unreachable: "{{ __cloudant_db_why }}. It was returned to service through {{ (cloudant_db_node.nodes | last).host }}"
       vars:
         __cloudant_db_why: "{{ fleet_unreachable | regex_replace('[.]$', '') }}"
 
   rescue:
-    - name: Tell why it could not be
+    - name: Report the failed recovery
       ansible.builtin.set_fact:
         fleet_unreachable: >-
-          {{ fleet_unreachable | regex_replace('[.]$', '') }}. It is in maintenance, and could not be brought back:
+          {{ fleet_unreachable | regex_replace('[.]$', '') }}. It is in maintenance mode and could not be returned to service:
           {{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}
-          If you know that it has caught up, put sync-unproved into fleet_accept
+          If you know that it has caught up, add sync-unproved to fleet_accept

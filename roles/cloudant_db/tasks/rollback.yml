@@ -1,33 +1,48 @@
 ---
-# Back to the old release, or, to recover, back into service with whatever release a dead run left there.
-- name: Go back
+# Also used by recover, which finishes a change of Cloudant Local instead of undoing it.
+- name: Roll back the node
+  vars:
+    cloudant_db_wanted: "{{ fleet_serving }}"
+    cloudant_db_upgrading: false
   block:
-    - name: Read what has to be the same afterwards
-      ansible.builtin.include_tasks: recall.yml
+    - name: Load the state from before the upgrade
+      ansible.builtin.include_tasks: load_state.yml
 
-    - name: Ask the node
-      ansible.builtin.import_tasks: ask.yml
+    - name: Query the node
+      ansible.builtin.import_tasks: query_node.yml
 
     - name: Check whether there is anything to undo or to compare
       ansible.builtin.set_fact:
         fleet_untouched: "{{ not (cloudant_db_is_changed or cloudant_db_unverified
-          or __cloudant_db_answer | dbfleet.upgrade.cloudant_db('not_serving', fleet_serving)) }}"
+          or __cloudant_db_server | dbfleet.upgrade.cloudant_db('not_serving', fleet_serving)) }}"
 
-    - name: Undo what was changed
-      ansible.builtin.include_tasks: undo.yml
+    - name: Undo the change in maintenance mode
+      ansible.builtin.include_tasks: "{{ __cloudant_db_step }}.yml"
+      loop: [enter_maintenance, "rollback_{{ cloudant_db_flavour }}", rejoin]
+      loop_control:
+        loop_var: __cloudant_db_step
       when: not fleet_untouched
 
-    - name: Forget the note of a node that serves
-      ansible.builtin.include_tasks: stays.yml
+    - name: Remove the format settings of an upgrade that never started
+      ansible.builtin.include_tasks: formats.yml
+      when: fleet_untouched and cloudant_db_flavour == 'couchdb'
+
+    - name: Clear the maintenance state of an unchanged node
+      ansible.builtin.include_tasks: clear_state.yml
+      when: fleet_untouched
 
   rescue:
-    - name: Forget the note of a node that did not leave
-      ansible.builtin.include_tasks: stays.yml
+    - name: Clear the maintenance state if the node still serves
+      ansible.builtin.include_tasks: clear_state.yml
 
     - name: Record whether the node is out of service
       ansible.builtin.set_fact:
         fleet_out_of_service: "{{ not cloudant_db_serves }}"
 
-    - name: Fail, and say where that leaves the node
+    - name: Report the failure and the node's state
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ '' if cloudant_db_serves else cloudant_db_standing[cloudant_db_flavour] }}"
+
+  always:
+    - name: Restore the debconf answer
+      ansible.builtin.import_tasks: restore_debconf.yml

@@ -1,5 +1,5 @@
 ---
-- name: Stage both releases
+- name: Stage the new and the rollback package
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: packages
@@ -10,8 +10,7 @@
       from: "{{ cloudant_db_node.version }}"
       sha256: "{{ cloudant_db_offer.sha256 | default('') }}"
 
-# What would stop the change is found before any node is touched.
-- name: See that nothing stands in the way of the change
+- name: Run the installation in check mode
   ansible.builtin.include_tasks: swap.yml
   vars:
     cloudant_db_files: []

@@ -1,6 +1,6 @@
 ---
-# Brings the node to the new release, with the files in cloudant_db_files put in place before its first start.
-- name: Change the release
+# cloudant_db_files are restored before the first start.
+- name: Install the version
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"

@@ -1,9 +1,9 @@
 ---
-# Waits until the node that cloudant_db_name names has caught up. Releases before 3 tell of their copies on each node only.
-- name: Begin to wait
+# Before 3.0, shards are exposed only on each node's loopback interface.
+- name: Start the sync timer
   ansible.builtin.set_fact:
     cloudant_db_sync_begun: "{{ now().timestamp() }}"
     cloudant_db_copies: []
 
-- name: Compare the copies
-  ansible.builtin.include_tasks: compare.yml
+- name: Compare the replicas
+  ansible.builtin.include_tasks: poll_shards.yml

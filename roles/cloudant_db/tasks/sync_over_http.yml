@@ -1,8 +1,9 @@
 ---
-- name: Wait until the node that cloudant_db_name names has caught up
+- name: Wait for internal replication
   dbfleet.upgrade.cloudant_sync:
     nodes: "{{ cloudant_db_node.nodes }}"
     node: "{{ cloudant_db_name }}"
+    interval: 0.5
     limit: "{{ cloudant_db_sync_limit }}"
     port: "{{ cloudant_db_port }}"
     ssl: "{{ cloudant_db_ssl }}"
@@ -16,7 +17,3 @@
   become: false
   vars:
     ansible_become: false
-
-- name: Note how many pairs of copies were compared
-  ansible.builtin.set_fact:
-    cloudant_db_pairs: "{{ __cloudant_db_sync.pairs.total }}"

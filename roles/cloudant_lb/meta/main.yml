@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of the load balancers (HAProxy, keepalived) of Cloudant Local and Apache CouchDB
+  description: Rolling upgrade of HAProxy load balancers with keepalived
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -9,7 +9,7 @@
     __configuration: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('configuration', cloudant_lb_config) }}"
     __service: "{{ cloudant_lb_node.service }}"
 
-- name: Note what was kept
+- name: Record the backup
   ansible.builtin.set_fact:
     fleet_backup:
       kind: files

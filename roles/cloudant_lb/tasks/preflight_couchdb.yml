@@ -1,5 +1,5 @@
 ---
-- name: Ask whether the way back can be had
+- name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: "{{ cloudant_lb_package }}"
     version: "{{ cloudant_lb_node.version }}"
@@ -11,13 +11,13 @@
   failed_when: false
   when: not fleet_rollback_package
 
-- name: Note the findings about the packages
+- name: Check the packages
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings + (cloudant_lb_node | dbfleet.upgrade.cloudant_lb('of_packages', cloudant_lb_offer, __way_back)) }}"
   vars:
     __way_back: "{{ fleet_packages.old if fleet_rollback_package else __cloudant_lb_back }}"
 
-- name: See whether the new release can be installed
+- name: Check that the package can be installed
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: installable

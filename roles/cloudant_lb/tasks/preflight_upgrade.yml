@@ -1,12 +1,11 @@
 ---
-- name: Ask for an answer through the balancer, and at the virtual address
-  ansible.builtin.uri:
-    url: "{{ item or 'http://localhost' }}"
+- name: Request the balancer's URL and the virtual URL
+  dbfleet.upgrade.http_info:
+    url: "{{ item }}"
     ca_path: "{{ cloudant_lb_ca_path or omit }}"
-    use_proxy: false
   loop:
-    - "{{ cloudant_lb_url }}"
-    - "{{ cloudant_lb_virtual_url }}"
+    - "{{ cloudant_lb_endpoint.url }}"
+    - "{{ cloudant_lb_endpoint.virtual_url }}"
   register: __cloudant_lb_answers
   check_mode: false
   failed_when: false
@@ -16,7 +15,7 @@
   vars:
     ansible_become: false
 
-- name: Note the findings
+- name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('preflight', fleet_target_version, __settings, __seen, __answers,
       __under_way) }}"
@@ -27,13 +26,13 @@
       own: "{{ __cloudant_lb_answers.results[0] }}"
       virtual: "{{ __cloudant_lb_answers.results[1] }}"
     __settings:
-      cloudant_lb_url: "{{ cloudant_lb_url }}"
-      cloudant_lb_stats_url: "{{ cloudant_lb_stats_url }}"
-      cloudant_lb_virtual_url: "{{ cloudant_lb_virtual_url }}"
+      cloudant_lb_url: "{{ cloudant_lb_endpoint.url }}"
+      cloudant_lb_stats_url: "{{ cloudant_lb_endpoint.stats_url }}"
+      cloudant_lb_virtual_url: "{{ cloudant_lb_endpoint.virtual_url }}"
       cloudant_lb_config: "{{ cloudant_lb_config }}"
       offer: "{{ cloudant_lb_offer }}"
 
-- name: Check what the change needs
+- name: Run the product's checks
   ansible.builtin.include_tasks: "preflight_{{ cloudant_db_flavour }}.yml"
   when:
     - cloudant_lb_node.resume is none

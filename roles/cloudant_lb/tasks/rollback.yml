@@ -1,29 +1,29 @@
 ---
-- name: Begin to measure the virtual address
+- name: Start monitoring the virtual address
   ansible.builtin.include_tasks: watch.yml
   vars:
     cloudant_lb_watch: started
 
-- name: Go back while another one serves
+- name: Roll back while a peer serves
   block:
     - name: Take the balancer out of service
-      ansible.builtin.include_tasks: leave.yml
+      ansible.builtin.include_tasks: leave_service.yml
       when:
         - cloudant_lb_node.resume is none
         - fleet_failure | length == 0
 
-    - name: Put the old release back, or finish what was begun
-      ansible.builtin.include_tasks: "back_{{ cloudant_db_flavour }}.yml"
+    - name: Restore the old version, or finish a one-way change
+      ansible.builtin.include_tasks: "rollback_{{ cloudant_db_flavour }}.yml"
 
-    - name: Prove that it runs
-      ansible.builtin.include_tasks: version.yml
+    - name: Verify the running version
+      ansible.builtin.include_tasks: "version_{{ cloudant_db_flavour }}.yml"
       vars:
         cloudant_lb_wanted: "{{ fleet_serving }}"
 
-    - name: Put the balancer back into service
-      ansible.builtin.include_tasks: serve.yml
+    - name: Return the balancer to service
+      ansible.builtin.include_tasks: return_to_service.yml
 
-    - name: Note that it serves
+    - name: Record that the balancer serves
       ansible.builtin.set_fact:
         fleet_standing: ""
 
@@ -32,17 +32,17 @@
       ansible.builtin.set_fact:
         fleet_out_of_service: "{{ cloudant_lb_is_out }}"
 
-    - name: Fail, and say whether it stays out of service
+    - name: Report the failure and the balancer's state
       ansible.builtin.fail:
         msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ cloudant_lb_out_of_service if cloudant_lb_is_out else '' }}"
 
   always:
-    - name: End the measurement
+    - name: Stop monitoring the virtual address
       ansible.builtin.include_tasks: watch.yml
       vars:
         cloudant_lb_watch: stopped
 
-    - name: Note for how long nobody answered
+    - name: Record the downtime of the virtual address
       ansible.builtin.set_fact:
         fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('watched', __cloudant_lb_watched) }}"
       when: fleet_swap | length > 0

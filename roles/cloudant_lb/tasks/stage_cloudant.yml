@@ -5,13 +5,13 @@
     tasks_from: installer
     rolespec_validate: false
 
-- name: Note where it is, and that nothing leads back
+- name: Record the staged installer
   ansible.builtin.set_fact:
     cloudant_lb_installer: "{{ fleet_installer }}"
-    fleet_staged_detail: "{{ fleet_installer | basename }}, no way back"
+    fleet_staged_detail: "{{ fleet_installer | basename }}, no rollback"
 
-# A host that CAST would name otherwise, a password that is not hashed: all that would stop the change is found while the old release serves.
-- name: See that nothing stands in the way of the change
+# Finds a mismatched host name or an unhashed password while the old version still serves.
+- name: Run the installation in check mode
   dbfleet.upgrade.cloudant_install:
     kind: lb
     id: "{{ fleet_plan_node.backup_id }}"

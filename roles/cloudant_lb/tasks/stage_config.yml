@@ -1,6 +1,5 @@
 ---
-# Whether the new release accepts the configuration is found here, while the old one serves.
-- name: Stage the configuration, and let the new release read it
+- name: Stage and validate the configuration
   vars:
     __cloudant_lb_unpacked: "{{ fleet_state_dir }}/stage/unpacked"
   block:
@@ -12,29 +11,30 @@
         owner: root
         group: root
         mode: "0600"
+      diff: false  # the file contains passwords
 
-    - name: Unpack the new release
+    - name: Unpack the new package
       dbfleet.upgrade.node_package:
         name: "{{ fleet_new_package.name }}"
         version: "{{ fleet_new_package.version }}"
         dest: "{{ fleet_new_package.path | dirname }}"
         unpack: "{{ __cloudant_lb_unpacked }}"
 
-    - name: Let the new release's program read the configuration
-      ansible.builtin.command:
-        argv: "{{ [__cloudant_lb_unpacked ~ cloudant_lb_program, '-c'] + (cloudant_lb_node
-          | dbfleet.upgrade.cloudant_lb('reading', cloudant_lb_config, cloudant_lb_staged_config)) }}"
+    - name: Validate the configuration with the new binary
+      dbfleet.upgrade.haproxy_config_info:
+        service: "{{ cloudant_lb_service }}"
+        program: "{{ __cloudant_lb_unpacked ~ cloudant_lb_program }}"
+        config: "{{ cloudant_lb_config }}"
+        pid: "{{ cloudant_lb_node.service.pid or omit }}"
       register: __cloudant_lb_accepted
-      changed_when: false
-      failed_when: false
 
-    - name: Fail where it does not accept it
+    - name: Require a valid configuration
       ansible.builtin.fail:
         msg: >-
           HAProxy {{ fleet_target_version }} does not accept {{ cloudant_lb_config }}:
-          {{ __cloudant_lb_accepted | dbfleet.upgrade.cloudant_lb('last_line') }}.
-          What to do: correct it so that both releases accept it.
-      when: __cloudant_lb_accepted.rc != 0
+          {{ __cloudant_lb_accepted.error }}.
+          What to do: correct it so that both versions accept it.
+      when: not __cloudant_lb_accepted.valid
 
   always:
     - name: Remove the unpacked files

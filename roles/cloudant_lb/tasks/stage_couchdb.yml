@@ -1,5 +1,5 @@
 ---
-- name: Stage both releases
+- name: Stage the new and the rollback package
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: packages

@@ -1,10 +1,10 @@
 ---
-- name: Put the balancer back into service, whose release is as before
+- name: Undo the failover
   block:
-    - name: Put it back
-      ansible.builtin.include_tasks: serve.yml
+    - name: Return the balancer to service
+      ansible.builtin.include_tasks: return_to_service.yml
 
   rescue:
-    - name: Add why it does not serve
+    - name: Append the error
       ansible.builtin.set_fact:
         __cloudant_lb_failure: "{{ __cloudant_lb_failure }} {{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"

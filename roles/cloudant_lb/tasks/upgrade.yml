@@ -1,56 +1,52 @@
 ---
-- name: Begin to measure the virtual address
+- name: Start monitoring the virtual address
   ansible.builtin.include_tasks: watch.yml
   vars:
     cloudant_lb_watch: started
 
-- name: Change the balancer while another one serves
+- name: Upgrade while a peer serves
   block:
     - name: Take the balancer out of service
-      ansible.builtin.include_tasks: leave.yml
+      ansible.builtin.include_tasks: leave_service.yml
       when: cloudant_lb_node.resume is none
 
-    - name: Change the release
-      ansible.builtin.include_tasks: "change_{{ cloudant_db_flavour }}.yml"
+    - name: Install the version
+      ansible.builtin.include_tasks: "install_{{ cloudant_db_flavour }}.yml"
 
-    - name: Put the balancer back into service
-      ansible.builtin.include_tasks: serve.yml
+    - name: Return the balancer to service
+      ansible.builtin.include_tasks: return_to_service.yml
 
-    - name: Note that it serves
+    - name: Record that the balancer serves
       ansible.builtin.set_fact:
         fleet_standing: ""
-
-    - name: Note where the virtual address is
-      ansible.builtin.set_fact:
-        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('noted', cloudant_lb_told) }}"
-      when: cloudant_lb_told | length > 0
+        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('noted', cloudant_lb_address_note) if cloudant_lb_address_note else fleet_swap }}"
 
   rescue:
-    - name: Keep what went wrong
+    - name: Record the error
       ansible.builtin.set_fact:
         __cloudant_lb_failure: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
 
-    # What was changed by the swap is undone by the engine; here only the way out of service.
-    - name: Put the unchanged balancer back into service
+    # The engine rolls back a swap. This only undoes the failover.
+    - name: Return the unchanged balancer to service
       ansible.builtin.include_tasks: unchanged.yml
       when:
         - fleet_swap | length == 0
         - fleet_standing | length == 0
         - cloudant_lb_mark | length > 0
 
-    - name: Fail
+    - name: Report the failure and the balancer's state
       ansible.builtin.fail:
         msg: "{{ __cloudant_lb_failure }} {{ cloudant_lb_out_of_service if cloudant_lb_is_out and __stays else '' }}"
       vars:
         __stays: "{{ fleet_standing | length == 0 and (fleet_swap | length == 0 or fleet_rollback != 'auto') }}"
 
   always:
-    - name: End the measurement
+    - name: Stop monitoring the virtual address
       ansible.builtin.include_tasks: watch.yml
       vars:
         cloudant_lb_watch: stopped
 
-    - name: Note for how long nobody answered
+    - name: Record the downtime of the virtual address
       ansible.builtin.set_fact:
         fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('watched', __cloudant_lb_watched) }}"
       when: fleet_swap | length > 0

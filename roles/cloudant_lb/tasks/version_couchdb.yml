@@ -1,5 +1,5 @@
 ---
-# Whatever is installed, the running program counts.
+# The running binary can differ from the installed one.
 - name: Find the process
   dbfleet.upgrade.node_info:
     package: "{{ cloudant_lb_package }}"
@@ -8,16 +8,16 @@
     state_dir: "{{ fleet_state_dir }}"
   register: __cloudant_lb_now
 
-- name: Ask the running program for its version
+- name: Read the version of the running binary
   ansible.builtin.command:
     argv: ["/proc/{{ __cloudant_lb_now.node.service.pid }}/exe", -v]
   register: __cloudant_lb_runs
   changed_when: false
   failed_when: false
 
-- name: Fail unless it is the release that is wanted
+- name: Require the expected version
   ansible.builtin.fail:
-    msg: "HAProxy {{ __version or 'of an unknown release' }} runs. Expected: {{ cloudant_lb_wanted }}."
+    msg: "HAProxy {{ __version or 'of an unknown version' }} runs. Expected: {{ cloudant_lb_wanted }}."
   vars:
     __version: "{{ __cloudant_lb_runs | dbfleet.upgrade.cloudant_lb('haproxy_release') }}"
   when: __version != cloudant_lb_wanted

@@ -1,11 +1,10 @@
 ---
-# Begins or ends (cloudant_lb_watch) the measurement at the virtual address, from the controller. An upgrade that cannot be
-# measured is no worse for that: the report says so.
-- name: Measure the virtual address
+# A failed measurement is reported, but does not fail the upgrade.
+- name: Monitor the virtual address
   dbfleet.upgrade.http_watch:
     state: "{{ cloudant_lb_watch }}"
     path: "{{ cloudant_lb_watch_file }}"
-    url: "{{ cloudant_lb_virtual_url }}"
+    url: "{{ cloudant_lb_endpoint.virtual_url }}"
     ca_path: "{{ cloudant_lb_ca_path or omit }}"
   register: __cloudant_lb_watched
   failed_when: false

@@ -61,10 +61,10 @@ def test_it_is_asked_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
     node = Node([answer(2, 3000), answer(4, 1500), answer(7, 1500), answer(7, 1500), answer(8)])
     assert node.follow() == answer(8, lag=15.0, seconds=75.0, requests=100)
     assert node.said == [
-        "2/8 pairs of copies, 3000 changes to come",
-        "4/8 pairs of copies, 1500 changes to come, 100/s, about 15 s left",
-        "7/8 pairs of copies, 1500 changes to come",
-        "8/8 pairs of copies, all have caught up",
+        "2/8 replica pairs, 3000 changes pending",
+        "4/8 replica pairs, 1500 changes pending, 100/s, about 15 s left",
+        "7/8 replica pairs, 1500 changes pending",
+        "8/8 replica pairs, all have caught up",
     ]
     assert node.left == [3600, 3585, 3570, 3555, 3540]
 
@@ -72,7 +72,7 @@ def test_it_is_asked_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
 def test_more_that_is_written_than_arrives_is_no_rate() -> None:
     node = Node([answer(2, 100), answer(2, 400), answer(8)])
     node.follow()
-    assert node.said[1] == "2/8 pairs of copies, 400 changes to come"
+    assert node.said[1] == "2/8 replica pairs, 400 changes pending"
 
 
 def test_it_ends_at_the_limit_with_the_last_answer() -> None:
@@ -111,9 +111,9 @@ def test_the_failure_tells_what_was_seen_last() -> None:
     assert found["failed"] and found["reason"] == "behind" and found["pairs"] == {"done": 6, "total": 8}
     for words in (
         "after 300 seconds",
-        "6/8 pairs of copies, 160 changes to come, 12 changes in jobs",
+        "6/8 replica pairs, 160 changes pending, 12 changes in internal",
         "db 00000000-7fffffff from a to b: at 100 of 250",
-        "db 00000000-7fffffff from a to b: a copy is not there",
+        "db 00000000-7fffffff from a to b: a replica is missing",
         "leave the node in maintenance",
     ):
         assert words in found["msg"]
@@ -122,7 +122,7 @@ def test_the_failure_tells_what_was_seen_last() -> None:
 def test_what_else_is_waited_for_is_shown() -> None:
     found = answer(8, in_sync=False, differing_maps=["new", "other"], jobs={"a": 0, "b": 7})
     assert progress(found, 5.0) == (
-        "8/8 pairs of copies, 7 changes in jobs of internal replication, 2 databases that not all nodes know alike"
+        "8/8 replica pairs, 7 changes in internal replication jobs, 2 databases with differing shard maps"
     )
 
 

@@ -169,7 +169,7 @@ def test_a_process_that_is_gone_needs_no_signal(host):
 
 @pytest.mark.parametrize(
     "content, complaint",
-    [(None, "There is no file"), (b"<html>", "is no program"), (b"", "is no program"), (b"#!/bin/sh\n", None), (b"\x7fELF..", None)],
+    [(None, "There is no file"), (b"<html>", "executable"), (b"", "executable"), (b"#!/bin/sh\n", None), (b"\x7fELF..", None)],
 )
 def test_an_installer_is_a_program(tmp_path, content, complaint):
     path = tmp_path / "installer.bin"

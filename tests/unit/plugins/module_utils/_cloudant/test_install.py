@@ -141,7 +141,7 @@ class Machine(Host):
         if not self.stubborn:
             self.epmd.remove(pid)
 
-    def answer(self, argv):
+    def answer(self, argv, _environ=None):
         assert argv[:3] == ["haproxy", "-c", "-f"]
         return Result(1, "", "[ALERT] unknown keyword in geheim\n") if self.refuses == open(argv[3]).read() else Result(0, "", "")
 
@@ -599,7 +599,7 @@ def test_a_failed_command_says_where_the_copies_are_and_nothing_secret(machine, 
     machine.fails = {command: "cookie monster\nuser admin = {0}\n".format(ADMIN)}
     error = refusal(machine)
     assert (error.facts["stopped"], error.facts["changed"]) == (stopped, True)
-    assert "Running it again goes on from there" in str(error)
+    assert "Running it again resumes" in str(error)
     assert error.facts["kept"] in str(error)
     assert "user admin = ***" in str(error)
     assert "monster" not in str(error)

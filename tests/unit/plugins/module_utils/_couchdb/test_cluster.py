@@ -79,7 +79,7 @@ def test_a_member_that_is_down_at_the_start():
     assert problem(found, "member-down")["nodes"] == [THREE]
     missing = problem(found, "shard-copies-missing")
     assert missing["nodes"] == [THREE] and missing["databases"] == ["_users", "metrics/east"]
-    assert "copies can be used: 4" in missing["message"] and "2 of 3" in missing["message"]
+    assert "unavailable replicas: 4" in missing["message"] and "2 of 3" in missing["message"]
     assert found["nodes"][2]["reason"] == "unreachable" and "refused" in found["nodes"][2]["error"]
     assert found["names"] == [ONE, TWO, THREE]
 

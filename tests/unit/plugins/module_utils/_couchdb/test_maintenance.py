@@ -9,7 +9,7 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import maintenance as couchdb_maintenance
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import witness as couchdb_witness
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import observer as couchdb_witness
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import CastFlag
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -348,8 +348,8 @@ def balancer(clock, *seen, **options):
 def ensure_behind(clock, found_balancer, connect, state, check_mode=False, wait=60):
     client = connect({"host": "10.0.0.1", "port": 5984})
     flag = couchdb_maintenance.HttpFlag(client, ONE, "auto")
-    witnesses = [couchdb_witness.Node(client), found_balancer]
-    maintenance = couchdb_maintenance.Maintenance(flag, witnesses, clock.time, clock.sleep, wait, 1.0)
+    observers = [couchdb_witness.Node(client), found_balancer]
+    maintenance = couchdb_maintenance.Maintenance(flag, observers, clock.time, clock.sleep, wait, 1.0)
     return maintenance.ensure(state, check_mode)
 
 
@@ -388,7 +388,7 @@ def test_a_node_that_a_balancer_does_not_let_go_of_serves_on(former):
     clock = Clock()
     with pytest.raises(FleetError) as caught:
         ensure_behind(clock, balancer(clock, row("UP", addr="10.0.0.1:5984")), connect, "enabled", wait=3)
-    assert "for 3 seconds" in str(caught.value) and "option httpchk GET /_up" in str(caught.value)
+    assert "within 3 seconds" in str(caught.value) and "option httpchk GET /_up" in str(caught.value)
     assert "http://lb/stats shows couchdb1 (10.0.0.1:5984) UP L7OK/200" in str(caught.value)
     facts = caught.value.facts
     assert (facts["reason"], facts["changed"]) == ("not-seen", False)
@@ -521,9 +521,9 @@ class Cast(object):
 def ensure_by_cast(node, run, state, check_mode=False):
     client = Client(node, "http://localhost:5984", NODE_LOCAL)
     clock = Clock()
-    witnesses = [couchdb_witness.Node(client)]
+    observers = [couchdb_witness.Node(client)]
     flag = CastFlag("/cast", run)
-    return couchdb_maintenance.Maintenance(flag, witnesses, clock.time, clock.sleep, 60, 1.0).ensure(state, check_mode)
+    return couchdb_maintenance.Maintenance(flag, observers, clock.time, clock.sleep, 60, 1.0).ensure(state, check_mode)
 
 
 @pytest.mark.parametrize(
@@ -573,7 +573,7 @@ def test_a_reply_of_cast_is_found_between_other_lines():
 
 
 @pytest.mark.parametrize(
-    ("changes", "words"), [({"state": "nolb"}, "no state nolb"), ({"observers": [PEER]}, "set node")]
+    ("changes", "words"), [({"state": "nolb"}, "not support nolb"), ({"observers": [PEER]}, "set node")]
 )
 def test_cast_cannot_do_all(changes, words):
     _nodes, connect = fake_cluster()

@@ -13,13 +13,8 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import sync
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import record
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import (
-    compared,
-    counted,
-    formats,
-    gone_back,
-    shares,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import compared, formats
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.deprecated import counted, gone_back, shares
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.lab_cluster import (
     LOW,
     A,
@@ -238,9 +233,9 @@ def gone(cluster: Any) -> None:
     [
         (unchanged, ""),
         (lambda cluster: cluster.write(A, 1, "b"), ""),
-        (lacking, "has 19 changes, and had 20"),
-        (other_file, "is another file than before"),
-        (gone, "is not there"),
+        (lacking, "has the update sequence 19 instead of 20"),
+        (other_file, "is a different file"),
+        (gone, "is missing"),
     ],
 )
 def test_a_node_alone_is_compared_with_itself(change: Callable[[Any], None], words: str) -> None:
@@ -256,7 +251,7 @@ def test_a_node_alone_is_compared_with_itself(change: Callable[[Any], None], wor
 def test_documents_that_are_gone_are_missed() -> None:
     [before], [after] = recorded(alone(), sole=True), recorded(alone(), sole=True)
     after["copies"]["shards"][Cluster.shard("a")]["documents"] = 4
-    assert gone_back(before, after) == [f"{Cluster.shard('a')} has 4 documents, and had 5"]
+    assert gone_back(before, after) == [f"{Cluster.shard('a')} has the document count 4 instead of 5"]
 
 
 def test_the_format_of_each_database_is_that_of_its_files() -> None:

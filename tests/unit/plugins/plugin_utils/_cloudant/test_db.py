@@ -10,7 +10,18 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant import db
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant import deprecated
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db import (
+    balancers,
+    compatibility,
+    configuration,
+    detection,
+    formats,
+    health,
+    preflight,
+    verification,
+    weatherreport,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import checks
 
@@ -38,7 +49,7 @@ HEALTHY: dict[str, Any] = {
 
 def node(answer: dict[str, Any] | None = None, note: dict[str, Any] | None = None, **look: Any) -> dict[str, Any]:
     answered = ANSWER if answer is None else answer
-    return db.looked_at({**LOOK, **look}, answered, note or {}, HOSTS, NODES, "couchdb")
+    return detection.looked_at({**LOOK, **look}, answered, note or {}, HOSTS, NODES, "couchdb")
 
 
 def ini(text: str, *, writable: bool = True) -> dict[str, Any]:
@@ -55,7 +66,7 @@ def ids(findings: list[dict[str, str]]) -> list[tuple[str, str]]:
 
 def found(one: dict[str, Any], cluster: dict[str, Any] | None = None, **changes: Any) -> list[tuple[str, str]]:
     values = {"target": "3.4.3", "excused": [], "balancers": [{"backends": []}], **changes}
-    return ids(db.preflight(one, cluster=HEALTHY if cluster is None else cluster, **values))
+    return ids(preflight.preflight(one, cluster=HEALTHY if cluster is None else cluster, **values))
 
 
 def test_each_member_answers_where_its_own_variables_say() -> None:
@@ -64,7 +75,7 @@ def test_each_member_answers_where_its_own_variables_say() -> None:
         "db2": {"ansible_host": "10.0.0.2", "cloudant_db_host": "db2.lan", "cloudant_db_port": "6984"},
         "db3": {},
     }
-    assert db.addresses(["db1", "db2", "db3"], hostvars, 5984) == [
+    assert detection.addresses(["db1", "db2", "db3"], hostvars, 5984) == [
         {"host": "10.0.0.1", "port": 5984},
         {"host": "db2.lan", "port": 6984},
         {"host": "db3", "port": 5984},
@@ -73,7 +84,7 @@ def test_each_member_answers_where_its_own_variables_say() -> None:
 
 def test_a_member_has_the_erlang_name_that_was_read_of_it() -> None:
     hostvars: dict[str, Any] = {"db1": {}, "db2": {}}
-    found = db.addresses(["db1", "db2"], hostvars, 5984, ["cloudant@db1.lan", ""])
+    found = detection.addresses(["db1", "db2"], hostvars, 5984, ["cloudant@db1.lan", ""])
     assert found == [{"host": "db1", "port": 5984, "name": "cloudant@db1.lan"}, {"host": "db2", "port": 5984}]
 
 
@@ -97,12 +108,12 @@ def test_settings_in_the_files_of_the_release_are_missed_beforehand() -> None:
 missing     /opt/couchdb/etc/default.d/README
 ??5??????   /opt/couchdb/etc/default.ini
 """
-    found = db.of_defaults({"stdout": said}, ETC)
+    found = configuration.of_defaults({"stdout": said}, ETC)
     assert (
         ids(found) == [("default-changed", "warning")] and "/opt/couchdb/etc/default.ini is not" in found[0]["message"]
     )
-    assert db.of_defaults({"stdout": said.replace("default.ini", "x.ini")}, ETC) == []
-    assert db.of_defaults({"msg": "no dpkg"}, ETC) == []
+    assert configuration.of_defaults({"stdout": said.replace("default.ini", "x.ini")}, ETC) == []
+    assert configuration.of_defaults({"msg": "no dpkg"}, ETC) == []
 
 
 REPORT = """['couchdb@10.0.0.1'] [crit] Bad rpc call executing check weatherreport_check_disk: nodedown
@@ -113,7 +124,7 @@ REPORT = """['couchdb@10.0.0.1'] [crit] Bad rpc call executing check weatherrepo
 
 
 def test_weatherreport_is_judged_by_its_lines() -> None:
-    found = db.of_weather({"rc": 1, "stdout": REPORT})
+    found = weatherreport.of_weather({"rc": 1, "stdout": REPORT})
     assert ids(found) == [("weatherreport", "blocker"), ("weatherreport", "warning")]
     assert "[error] of couchdb@10.0.0.1: Rebuilding this node" in found[0]["message"]
     assert "Bad rpc call" in found[1]["message"]
@@ -122,7 +133,7 @@ def test_weatherreport_is_judged_by_its_lines() -> None:
 
 def test_a_long_list_of_weatherreport_is_cut() -> None:
     lines = "".join(f"['a@b'] [warning] {number} {'x' * 500}\n" for number in range(9))
-    [found] = db.of_weather({"stdout": lines})
+    [found] = weatherreport.of_weather({"stdout": lines})
     assert len(found["message"]) < 700 and found["message"].endswith("and 6 more")
 
 
@@ -135,13 +146,13 @@ def test_a_long_list_of_weatherreport_is_cut() -> None:
     ],
 )
 def test_what_weatherreport_has_no_complaint_about_is_no_finding(result: dict[str, Any]) -> None:
-    assert db.of_weather(result) == []
+    assert weatherreport.of_weather(result) == []
 
 
 def test_a_node_is_what_it_says() -> None:
     one = node()
     assert (one["version"], one["name"], one["resume"]) == ("3.3.3", "couchdb@10.0.0.1", {})
-    assert db.summary(one, {}, "east", 3)["rank"] == 3
+    assert detection.summary(one, {}, "east", 3)["rank"] == 3
     assert node(answer={"reason": "unreachable", "msg": "x"})["version"] == "3.3.3"
 
 
@@ -149,11 +160,11 @@ def test_a_node_is_what_it_says() -> None:
 def test_a_change_under_way_goes_on_from_where_it_began_and_comes_first(running: str) -> None:
     one = node(answer={**ANSWER, "version": running}, note=NOTE)
     assert (one["version"], one["running"]) == ("3.3.3", running)
-    assert db.summary(one, {}, "east", 3)["rank"] == -1
+    assert detection.summary(one, {}, "east", 3)["rank"] == -1
     change = {"id": NOTE["id"], "source": "3.3.3", "target": "3.4.3"}
-    assert db.kept(one)["unfinished"] == {**change, "one_way": False}
-    assert db.kept(node(note={**NOTE, "one_way": True}))["unfinished"]["one_way"]
-    assert db.own_name(one) == ["couchdb@10.0.0.1"]
+    assert detection.kept(one)["unfinished"] == {**change, "one_way": False}
+    assert detection.kept(node(note={**NOTE, "one_way": True}))["unfinished"]["one_way"]
+    assert health.own_name(one) == ["couchdb@10.0.0.1"]
 
 
 @pytest.mark.parametrize(
@@ -174,8 +185,8 @@ def test_a_swap_that_did_not_end_is_a_change_under_way(swap: dict[str, Any] | No
 def test_the_last_change_is_the_one_that_brought_the_release() -> None:
     backups = ["couchdb-3.2.1-3.3.3", "couchdb-3.3.3-3.4.3", "influxdb-1.3.9-1.4.3"]
     one = node(state={**LOOK["state"], "backups": backups})
-    assert db.kept(one)["last"] == {"id": "couchdb-3.2.1-3.3.3", "source": "3.2.1", "target": "3.3.3"}
-    assert db.kept(node())["last"] is None
+    assert detection.kept(one)["last"] == {"id": "couchdb-3.2.1-3.3.3", "source": "3.2.1", "target": "3.3.3"}
+    assert detection.kept(node())["last"] is None
 
 
 def test_a_sound_node_of_a_whole_cluster_has_no_findings() -> None:
@@ -234,20 +245,20 @@ def test_a_node_that_is_silent_is_known_by_its_address() -> None:
 
 def test_who_is_excused_is_known_from_all_hosts_of_the_cluster() -> None:
     hostvars = {"db1": {"cloudant_db_node": node(note=NOTE)}, "db2": {"cloudant_db_node": node()}, "db3": {}}
-    assert db.excused(node(), hostvars) == ["couchdb@10.0.0.1"]
+    assert health.excused(node(), hostvars) == ["couchdb@10.0.0.1"]
 
 
 def test_security_that_changed_is_named_and_new_databases_are_nobodys_loss() -> None:
-    before = json.loads(json.dumps(db.record(HEALTHY)))
+    before = json.loads(json.dumps(formats.record(HEALTHY)))
     after = {**HEALTHY, "databases": [{"name": name, "security": {}, "disk_format": 8} for name in "ac"]}
-    assert db.changed_security(before, HEALTHY) == []
-    assert db.changed_security(before, after) == ["a"]
+    assert deprecated.changed_security(before, HEALTHY) == []
+    assert deprecated.changed_security(before, after) == ["a"]
 
 
 def test_what_a_user_set_is_carried_over_and_what_the_release_brings_is_not() -> None:
     paths = [f"{ETC}/{name}" for name in ("vm.args", "local.ini", "local.d/10-a.ini", "default.ini", "default.d/x.ini")]
     paths += [f"{ETC}/local.ini.dpkg-dist", f"{ETC}/vm.args.dpkg-old"]
-    assert db.placed(paths, f"{ETC}/", "/stage") == [
+    assert configuration.placed(paths, f"{ETC}/", "/stage") == [
         {"src": "/stage/local.d/10-a.ini", "dest": f"{ETC}/local.d/10-a.ini"},
         {"src": "/stage/local.ini", "dest": f"{ETC}/local.ini"},
         {"src": "/stage/vm.args", "dest": f"{ETC}/vm.args"},
@@ -260,10 +271,10 @@ def test_settings_are_read_as_couchdb_reads_them() -> None:
         ini("[couchdb]\nuuid = x = y\n"),
         ini("[couchdb]\nmaintenance_mode = false\n"),
     ]
-    assert db.setting(files, "couchdb", "maintenance_mode") == "false"
-    assert db.setting(files[:2], "couchdb", "maintenance_mode") == "true"
-    assert db.setting(files, "couchdb", "uuid") == "x = y"
-    assert db.setting(files, "couchdb", "nothing") is None
+    assert configuration.setting(files, "couchdb", "maintenance_mode") == "false"
+    assert configuration.setting(files[:2], "couchdb", "maintenance_mode") == "true"
+    assert configuration.setting(files, "couchdb", "uuid") == "x = y"
+    assert configuration.setting(files, "couchdb", "nothing") is None
 
 
 @pytest.mark.parametrize(
@@ -277,8 +288,8 @@ def test_settings_are_read_as_couchdb_reads_them() -> None:
     ],
 )
 def test_the_node_itself_is_asked_where_it_listens(settings: str, url: str) -> None:
-    here = db.listens_at([ini(f"[chttpd]\n{settings}\n")])
-    probe = db.ready(here, "3.4.3", 600)
+    here = configuration.listens_at([ini(f"[chttpd]\n{settings}\n")])
+    probe = configuration.ready(here, "3.4.3", 600)
     assert (probe["url"], probe["version"], probe["field"], probe["header"]) == (url, "3.4.3", "version", "Server")
 
 
@@ -301,7 +312,7 @@ def test_a_node_alone_needs_no_balancer_and_is_told_to_be_away() -> None:
     ],
 )
 def test_what_would_keep_a_node_from_leaving_is_found_beforehand(result: dict[str, Any], expected: list[str]) -> None:
-    findings = db.of_leaving(result)
+    findings = balancers.of_leaving(result)
     assert ids(findings) == [(id_, "error") for id_ in expected]
     assert "What to do" not in "".join(one["message"] + one["remedy"] for one in findings)
 
@@ -320,7 +331,7 @@ def test_what_would_keep_a_node_from_leaving_is_found_beforehand(result: dict[st
 def test_what_keeps_a_new_release_from_starting_is_found(
     settings: str, vm_args: str, target: str, expected: list[str]
 ) -> None:
-    found = db.of_start({"files": [ini(settings)], "vm_args": vm_args}, target)
+    found = compatibility.of_start({"files": [ini(settings)], "vm_args": vm_args}, target)
     assert ids(found) == [(id_, "error") for id_ in expected]
 
 
@@ -336,13 +347,13 @@ def test_what_keeps_a_new_release_from_starting_is_found(
     ],
 )
 def test_a_new_release_is_kept_to_what_the_former_one_reads(former: str, target: str, kept: bool) -> None:
-    settings = db.former_formats(former, target)
-    told = db.of_new_formats(former, target)
-    assert ids(told) == ([("format-former", "info")] if kept else [])
+    settings = formats.former_formats(former, target)
+    told = formats.of_new_formats(former, target)
+    assert ids(told) == [("format-one-way", "warning")] * former.startswith("2") + [("format-former", "info")] * kept
     assert bool(settings) == kept
     # Written behind what was there, it counts, and the way back is open.
     files = [ini("[couchdb]\nwrite_xxhash_checksums = true\n" + settings)]
-    assert ids(db.of_written_formats(files, former, target)) == []
+    assert ids(formats.of_written_formats(files, former, target)) == []
 
 
 @pytest.mark.parametrize(
@@ -357,7 +368,7 @@ def test_a_new_release_is_kept_to_what_the_former_one_reads(former: str, target:
     ],
 )
 def test_no_way_back_where_the_former_release_could_not_read_what_was_written(settings: str, refused: str) -> None:
-    (found,) = db.of_written_formats([ini(settings)], "3.3.3", "3.5.0")
+    (found,) = formats.of_written_formats([ini(settings)], "3.3.3", "3.5.0")
     assert (found["id"], found["severity"]) == ("data-format", "error")
     assert refused in found["message"]
 
@@ -381,8 +392,8 @@ def test_a_check_of_another_page_is_seen_in_the_log(
 ) -> None:
     """The lines are those of a genuine 3.3.3 behind HAProxy 2.6."""
     log = "".join(ASKED.format(*line) for line in lines)
-    assert ids(db.of_checks({"stdout": "cut off 200 ok\n" + log})) == expected
-    assert db.of_checks({"rc": 1, "msg": "no such file"}) == []
+    assert ids(balancers.of_checks({"stdout": "cut off 200 ok\n" + log})) == expected
+    assert balancers.of_checks({"rc": 1, "msg": "no such file"}) == []
 
 
 @pytest.mark.parametrize(
@@ -402,7 +413,9 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
         "holds": {"copies": {}},
     }
     one = node(answer={**ANSWER, "uuid": "a"})
-    assert ids(db.of_configuration(one, etc=ETC, **{**usual, **changes})) == [(id_, "error") for id_ in expected]
+    assert ids(configuration.of_configuration(one, etc=ETC, **{**usual, **changes})) == [
+        (id_, "error") for id_ in expected
+    ]
 
 
 @pytest.mark.parametrize(
@@ -410,14 +423,14 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
 )
 def test_copies_are_asked_for_on_the_nodes_where_a_release_tells_nobody_else(releases: list[str], tells: bool) -> None:
     nodes = [{"reached": True, "api_version": release} for release in releases]
-    assert db.tells_all({"nodes": [*nodes, {"reached": False}]}) is tells
+    assert health.tells_all({"nodes": [*nodes, {"reached": False}]}) is tells
 
 
 def test_what_was_proved_is_told() -> None:
-    assert db.proved({"pairs": 0, "sole_copies": 0}) == "no databases to compare"
-    assert db.proved({"pairs": 4, "sole_copies": 0}) == "4 pairs of copies in sync"
-    both = db.proved({"pairs": 4, "sole_copies": 2})
-    assert both == "4 pairs of copies in sync and 2 copies that no other node has hold what they held"
+    assert verification.proved({"pairs": 0, "sole_copies": 0}) == "no databases to compare"
+    assert verification.proved({"pairs": 4, "sole_copies": 0}) == "verified 4 replica pairs"
+    both = verification.proved({"pairs": 4, "sole_copies": 2})
+    assert both == "verified 4 replica pairs, 2 unreplicated shards"
 
 
 @pytest.mark.parametrize(
@@ -426,11 +439,11 @@ def test_what_was_proved_is_told() -> None:
         ({**ANSWER, "up": {"status": "maintenance_mode"}, "version": "3.4.3"}, ""),
         ({**ANSWER, "up": {"status": "maintenance_mode"}}, "The node runs 3.3.3 after the change"),
         ({**ANSWER, "version": "3.4.3"}, "/_up of the node says ok"),
-        ({"msg": "refused"}, "does not answer: refused"),
+        ({"msg": "refused"}, "does not respond: refused"),
     ],
 )
 def test_a_node_comes_back_only_as_what_it_should_be(answer: dict[str, Any], words: str) -> None:
-    told = db.not_as_wanted(answer, "3.4.3")
+    told = health.not_as_wanted(answer, "3.4.3")
     assert words in told
     assert bool(words) == bool(told)
 
@@ -445,7 +458,7 @@ def test_a_node_comes_back_only_as_what_it_should_be(answer: dict[str, Any], wor
     ],
 )
 def test_a_node_serves_when_everybody_is_sent_to_it(answer: dict[str, Any], serves: bool) -> None:
-    assert (db.not_serving(answer, "3.4.3") == "") is serves
+    assert (health.not_serving(answer, "3.4.3") == "") is serves
 
 
 def test_a_note_that_is_not_there_is_none() -> None:
@@ -460,8 +473,8 @@ def test_a_note_that_is_not_there_is_none() -> None:
         ({"a": 8, "b": 7}, {"a": 8, "b": 8}, "b has files of format 8"),
         ({"a": 8}, {"a": 8, "new": 8}, ""),
         ({"a": 8}, {"a": 8, "new": 9}, "new has files of format 9"),
-        ({}, {"a": 8}, "was not noted"),
-        ({"a": None}, {"a": 8}, "was not noted"),
+        ({}, {"a": 8}, "were not recorded"),
+        ({"a": None}, {"a": 8}, "were not recorded"),
     ],
 )
 def test_an_older_release_is_given_no_format_that_it_need_not_know(
@@ -471,7 +484,7 @@ def test_an_older_release_is_given_no_format_that_it_need_not_know(
         **HEALTHY,
         "databases": [{"name": name, "security": {}, "disk_format": value} for name, value in now.items()],
     }
-    told = db.of_format({"formats": noted}, cluster)
+    told = formats.of_format({"formats": noted}, cluster)
     assert [one["id"] for one in told] == (["data-format"] if refused else [])
     assert refused in "".join(one["message"] for one in told)
 
@@ -489,8 +502,69 @@ def test_a_node_that_nobody_reaches_is_known_by_its_answer_or_by_being_left_over
     answer: dict[str, Any], reached: list[int], name: str
 ) -> None:
     nodes = [{"host": f"10.0.0.{one}", "reached": one in reached, "name": f"couchdb@10.0.0.{one}"} for one in (1, 2)]
-    assert db.stranded({**HEALTHY, "nodes": nodes}, answer) == name
+    assert health.stranded({**HEALTHY, "nodes": nodes}, answer) == name
 
 
 def test_a_format_that_cannot_be_looked_at_is_none_that_is_known() -> None:
-    assert ids(db.of_format({"formats": {"a": 8}}, {"msg": "nobody answers"})) == [("cluster-unchecked", "error")]
+    assert ids(formats.of_format({"formats": {"a": 8}}, {"msg": "nobody answers"})) == [("cluster-unchecked", "error")]
+
+
+def test_server_without_a_uuid_is_accepted():
+    """CouchDB 2.1 and 2.2 write a uuid to local.ini, but omit it from the clustered welcome response."""
+    one = node(answer={**ANSWER, "version": "2.2.0", "uuid": None})
+    assert configuration.of_configuration(one, [ini("[couchdb]\nuuid = a\n")], {"copies": {}}, ETC) == []
+
+
+@pytest.mark.parametrize(("version", "hidden"), [("2.1.2", True), ("2.2.0", False), (None, False)])
+def test_erlang_names_are_read_from_vm_args_before_2_2(version, hidden):
+    assert detection.hides_name({"package": {"upstream": version}}, "couchdb") is hidden
+
+
+def test_changed_defaults_are_reported_unless_overridden():
+    packaged = {"path": f"{ETC}/default.ini", "content": "[couchdb]\ndefault_security = admin_local\n"}
+    defaults, removed = compatibility.behavior_findings([packaged, ini("[cluster]\nq = 4\n")], "2.3.1", "3.1.2")
+    assert "8 MB" in defaults["message"] and "administrators only" in defaults["message"]
+    assert "shards" not in defaults["message"] and "1 GiB" not in defaults["message"]
+    assert removed["id"] == "api-removed"
+    assert compatibility.behavior_findings([], "3.2.2", "3.5.0") == []
+
+
+@pytest.mark.parametrize(
+    ("engine", "package", "settings", "expected"),
+    [
+        (
+            "spidermonkey 1.8.5",
+            {"relations": {"Depends": "curl, libmozjs-78-0"}},
+            "",
+            "changes from spidermonkey 1.8.5 to spidermonkey 78",
+        ),
+        ("spidermonkey 1.8.5", {"relations": {"Depends": "couch-libmozjs185-1.0"}}, "", ""),
+        ("spidermonkey 60", {"relations": {"Requires": "mozjs60"}}, "", ""),
+        ("spidermonkey 91", {"files": ["/opt/couchdb/lib/libmozjs-91.so"]}, "", ""),
+        ("spidermonkey 91", {}, "js_engine = quickjs", "to quickjs"),
+        (None, {}, "", "may change"),
+    ],
+)
+def test_change_of_javascript_engine(engine, package, settings, expected):
+    findings = compatibility.engine_findings(
+        {"javascript_engine": engine}, [ini(f"[couchdb]\n{settings}")], package, "3.4.3"
+    )
+    assert [expected in one["message"] for one in findings] == [True] * bool(expected)
+
+
+def test_loop_items_hold_no_credentials():
+    given = [{"stats_url": "http://u:se@cret@lb/stats", "stats_password": "secret"}]
+    assert balancers.loop_items(given) == [{"index": 0, "stats_url": "http://***@lb/stats"}]
+
+
+def test_peer_does_not_inherit_a_host_variable():
+    hostvars = {"a": {"cloudant_db_port": 1}, "b": {}, "c": {"cloudant_db_endpoint": {"host": "x", "port": "3"}}}
+    assert [one["port"] for one in detection.addresses(list(hostvars), hostvars, 1)] == [1, 5984, 3]
+
+
+def test_data_loss_can_be_accepted_only_after_it_was_reported():
+    loss, view = ({"id": id_, "message": "m"} for id_ in ("data-missing", "views-changed"))
+    result, accept = {"differences": [loss, view]}, "data-missing,views-changed"
+    assert verification.unaccepted(result, node(), []) == [loss, view]
+    assert verification.unaccepted(result, node(), accept) == [loss]
+    assert verification.unaccepted(result, node(note={**NOTE, "unverified": True}), accept) == []

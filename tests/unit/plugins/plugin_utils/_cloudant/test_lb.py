@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant import lb
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.deprecated import reading
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb import detection, peers, preflight, records
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 
 VIRTUAL = ["10.0.0.10"]
@@ -62,7 +63,7 @@ def look(**changes: Any) -> dict[str, Any]:
 
 def node(**changes: Any) -> dict[str, Any]:
     keepalived = {"service": {"exists": True, "active": True}}
-    found = lb.detected(look(), keepalived, {}, "2.6.12", {"rc": 0})
+    found = detection.detected(look(), keepalived, {}, "2.6.12", {"rc": 0})
     return {**found, **changes}
 
 
@@ -74,7 +75,7 @@ def checked(
     seen: Any = None, answers: Any = None, target: str = "2.6.13", settings: Any = (), **changes: Any
 ) -> list[str]:
     return ids(
-        lb.preflight(
+        preflight.preflight(
             node(**changes),
             target,
             {**SETTINGS, **dict(settings)},
@@ -97,7 +98,7 @@ def checked(
     ],
 )
 def test_the_version_that_a_program_says(text: str, version: str) -> None:
-    assert lb.haproxy_release({"stdout": text}) == version
+    assert detection.haproxy_release({"stdout": text}) == version
 
 
 @pytest.mark.parametrize(
@@ -112,53 +113,55 @@ def test_the_configuration_is_all_that_the_server_reads(args: str, named: list[s
     file, copy = "/etc/haproxy/haproxy.cfg", "/stage/haproxy.cfg"
     process = {"pid": 7, "args": ["/usr/sbin/haproxy", *args.split()]}
     running = {"service": {"pid": 7}, "processes": [{"pid": 6, "args": ["haproxy", "-f", "/x"]}, process]}
-    assert lb.configuration(running, file) == [path or file for path in named]
-    assert lb.reading(running, file, copy) == [word for path in named for word in ("-f", path or copy)]
-    assert lb.configuration({"service": {"pid": None}, "processes": []}, file) == [file]
+    assert detection.configuration(running, file) == [path or file for path in named]
+    assert reading(running, file, copy) == [word for path in named for word in ("-f", path or copy)]
+    assert detection.configuration({"service": {"pid": None}, "processes": []}, file) == [file]
 
 
 def test_a_node_is_what_runs_and_not_what_is_installed() -> None:
     newer = look(package={"installed": True, "upstream": "2.6.13", "version": "2.6.13-1"})
-    found = lb.detected(newer, {"service": {}}, {}, "2.6.12", {"rc": 1, "stderr": "a\n[ALERT] b\nc"})
+    found = detection.detected(newer, {"service": {}}, {}, "2.6.12", {"rc": 1, "stderr": "a\n[ALERT] b\nc"})
     assert (found["version"], found["config_error"]) == ("2.6.12", "[ALERT] b")
 
 
 def test_an_interrupted_swap_is_seen() -> None:
     swap = {"id": "haproxy-2.6.12-2.6.13", "finished": False, "outcome": ""}
     interrupted = look(state={**STATE, "swap": swap, "backups": ["haproxy-2.6.11-2.6.12"], "lock": {}})
-    found = lb.detected(interrupted, {"service": {}}, {}, "", {"rc": 0})
+    found = detection.detected(interrupted, {"service": {}}, {}, "", {"rc": 0})
     assert found["version"] == "2.6.12"
-    kept = lb.kept(found)
+    kept = detection.kept(found)
     assert kept["unfinished"] == {"id": swap["id"], "source": "2.6.12", "target": "2.6.13"}
     assert kept["last"] == {"id": "haproxy-2.6.11-2.6.12", "source": "2.6.11", "target": "2.6.12"}
     assert kept["locked"]
     assert (
-        node_changes.unfinished(look(state={"swap": {**swap, "finished": True, "outcome": "restored"}}), lb.SWAP_ID)
+        node_changes.unfinished(
+            look(state={"swap": {**swap, "finished": True, "outcome": "restored"}}), detection.SWAP_ID
+        )
         is None
     )
 
 
 def test_a_mark_is_read() -> None:
     content = base64.b64encode(json.dumps({"held": True}).encode())
-    found = lb.detected(look(), {"service": {}}, {"content": content}, "", {"rc": 0})
+    found = detection.detected(look(), {"service": {}}, {"content": content}, "", {"rc": 0})
     assert (found["mark"], found["resume"]) == ({"held": True}, None)
     assert node()["mark"] == {}
 
 
 def test_a_change_with_an_installer_goes_on_from_the_mark() -> None:
-    mark = lb.mark(balancer(), False, CHANGE)
+    mark = records.mark(balancer(), False, CHANGE)
     content = base64.b64encode(json.dumps(mark).encode())
-    found = lb.detected(look(), {"service": {}}, {"content": content}, "1.1.0", {"rc": 0})
+    found = detection.detected(look(), {"service": {}}, {"content": content}, "1.1.0", {"rc": 0})
     assert (found["resume"], found["version"], found["running"]) == ({**CHANGE, "one_way": False}, "1.0.0.5", "1.1.0")
-    assert lb.kept(found)["unfinished"] == found["resume"]
+    assert detection.kept(found)["unfinished"] == found["resume"]
     begun = look(state={**STATE, "installation": {"id": CHANGE["id"], "finished": False}})
-    assert lb.detected(begun, {"service": {}}, {"content": content}, "", {"rc": 0})["resume"]["one_way"]
-    assert "change" not in lb.mark(balancer(), False, PACKAGED)
+    assert detection.detected(begun, {"service": {}}, {"content": content}, "", {"rc": 0})["resume"]["one_way"]
+    assert "change" not in records.mark(balancer(), False, PACKAGED)
 
 
 def test_the_release_of_cloudant_local_is_the_one_that_was_installed() -> None:
-    assert lb.cloudant_release({"content": base64.b64encode(b"1.1.0\n").decode()}) == "1.1.0"
-    assert lb.cloudant_release({"msg": "no such file"}) == ""
+    assert detection.cloudant_release({"content": base64.b64encode(b"1.1.0\n").decode()}) == "1.1.0"
+    assert detection.cloudant_release({"msg": "no such file"}) == ""
 
 
 def test_the_others_of_a_cluster() -> None:
@@ -170,8 +173,8 @@ def test_the_others_of_a_cluster() -> None:
         "db1": {"fleet_cluster": "east"},
         "alone": dict(url),
     }
-    assert lb.others(hosts, "lb1", "east") == ["lb2"]
-    assert lb.others(hosts, "alone", "alone") == []
+    assert peers.others(hosts, "lb1", "east") == ["lb2"]
+    assert peers.others(hosts, "alone", "alone") == []
 
 
 def test_the_addresses_of_a_url() -> None:
@@ -180,20 +183,20 @@ def test_the_addresses_of_a_url() -> None:
             raise OSError("unknown")
         return [(2, 1, 6, "", ("10.0.0.10", 0)), (10, 1, 6, "", ("2001:DB8:0::1", 0, 0, 0))]
 
-    assert lb.addresses_of("https://vip:5984/_up", resolve) == ["10.0.0.10", "2001:db8::1"]
-    assert lb.addresses_of("http://nobody/", resolve) == []
-    assert lb.addresses_of("", resolve) == []
+    assert peers.addresses_of("https://vip:5984/_up", resolve) == ["10.0.0.10", "2001:db8::1"]
+    assert peers.addresses_of("http://nobody/", resolve) == []
+    assert peers.addresses_of("", resolve) == []
 
 
 def test_who_holds_an_address_is_not_judged_by_its_beginning() -> None:
-    assert lb.holds({"stdout": WITH}, VIRTUAL)
-    assert not lb.holds({"stdout": WITHOUT}, VIRTUAL)
-    assert not lb.holds({}, VIRTUAL)
+    assert peers.holds({"stdout": WITH}, VIRTUAL)
+    assert not peers.holds({"stdout": WITHOUT}, VIRTUAL)
+    assert not peers.holds({}, VIRTUAL)
 
 
 def test_balancers_as_they_were_seen() -> None:
     refused = {"msg": "http://lb2 does not answer."}
-    seen = lb.balancers(
+    seen = peers.balancers(
         ["lb1", "lb2", "lb3"],
         [statistics(db1=True, db2=False), refused, statistics(db1=True)],
         [{"rc": 0, "stdout": WITH}, {"rc": 0, "stdout": WITHOUT}, {"unreachable": True, "msg": "no route"}],
@@ -204,8 +207,8 @@ def test_balancers_as_they_were_seen() -> None:
     assert seen[0] == balancer(up=SERVERS[:1])
     assert (seen[1]["error"], seen[1]["holds"]) == ("http://lb2 does not answer", False)
     assert "no route" in seen[2]["error"]
-    assert lb.serving(seen) == ["lb1"]
-    assert lb.holders(seen) == ["lb1"]
+    assert peers.serving(seen) == ["lb1"]
+    assert peers.holders(seen) == ["lb1"]
 
 
 @pytest.mark.parametrize(
@@ -218,16 +221,16 @@ def test_balancers_as_they_were_seen() -> None:
     ],
 )
 def test_what_is_lost_behind_a_balancer(now: dict[str, Any], expected: list[str]) -> None:
-    assert lb.lost(lb.mark(balancer(), False, PACKAGED), now) == expected
-    assert lb.compared(balancer(), now)["differences"] == expected
+    assert peers.lost(records.mark(balancer(), False, PACKAGED), now) == expected
+    assert records.compared(balancer(), now)["differences"] == expected
 
 
 def test_a_server_that_was_down_before_may_stay_so() -> None:
-    assert lb.lost(balancer(up=SERVERS[:1]), balancer(up=SERVERS[:1])) == []
+    assert peers.lost(balancer(up=SERVERS[:1]), balancer(up=SERVERS[:1])) == []
 
 
 def test_statistics_that_cannot_be_read_prove_nothing() -> None:
-    assert lb.lost(balancer(), balancer(error="no answer"))[0] == "no answer"
+    assert peers.lost(balancer(), balancer(error="no answer"))[0] == "no answer"
 
 
 def test_two_balancers_that_are_well_have_no_findings() -> None:
@@ -274,12 +277,12 @@ def test_findings(changes: dict[str, Any], expected: list[str]) -> None:
 def test_packages_that_cannot_be_had(
     offer: dict[str, Any], way_back: dict[str, Any], expected: list[tuple[str, str]]
 ) -> None:
-    assert [(one["id"], one["severity"]) for one in lb.of_packages(node(), offer, way_back)] == expected
+    assert [(one["id"], one["severity"]) for one in preflight.of_packages(node(), offer, way_back)] == expected
 
 
 def test_only_the_last_balancer_and_what_may_be_done_without_can_be_accepted() -> None:
     seen = [balancer(up=SERVERS[:1]), balancer("lb2", error="down")]
-    found = lb.preflight(node(), "2.6.13", SETTINGS, seen, {"own": {}, "virtual": OK})
+    found = preflight.preflight(node(), "2.6.13", SETTINGS, seen, {"own": {}, "virtual": OK})
     assert {one["id"] for one in found if one["severity"] == "blocker"} == {
         "servers-down",
         "last-balancer",
@@ -319,50 +322,59 @@ def test_a_balancer_that_this_run_ends_the_change_of_does_not_keep_the_others_fr
         "lb3": {"cloudant_lb_node": node(mark={"held": True})},
         "lb4": {},
     }
-    assert lb.going_on(list(hosts), hosts) == ["lb2", "lb3"]
+    assert preflight.going_on(list(hosts), hosts) == ["lb2", "lb3"]
     seen = [balancer(), balancer("lb2", error="down")]
     answers = {"own": OK, "virtual": OK}
-    assert ids(lb.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb2"])) == ["balancer-down"]
-    assert ids(lb.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb3"])) == ["last-balancer"]
-    assert [lb.summary(node(**one), {}, "x", 4, "haproxy")["rank"] for one in ({}, {"resume": CHANGE})] == [4, -1]
+    assert ids(preflight.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb2"])) == ["balancer-down"]
+    assert ids(preflight.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb3"])) == ["last-balancer"]
+    assert [detection.summary(node(**one), {}, "x", 4, "haproxy")["rank"] for one in ({}, {"resume": CHANGE})] == [
+        4,
+        -1,
+    ]
 
 
 @pytest.mark.parametrize(
     ("outages", "words"),
     [
-        ([], "it always answered, within 0.03 s"),
-        ([{"seconds": 0.5}], "it did not answer for 1.50 s (1 time)"),
-        ([{"seconds": 0.5}, {"seconds": 1.0}], "it did not answer for 1.50 s (2 times)"),
-        ([{"seconds": None}], "at its end it did not answer"),
+        ([], "it always responded, within 0.03 s"),
+        ([{"seconds": 0.5}], "it was down for 1.50 s (1 time)"),
+        ([{"seconds": 0.5}, {"seconds": 1.0}], "it was down for 1.50 s (2 times)"),
+        ([{"seconds": None}], "at its end it was down"),
     ],
 )
 def test_what_a_watch_saw(outages: list[Any], words: str) -> None:
     seen = {"requests": 9, "slowest": 0.03, "away": 1.5, "outages": outages, "finished": True}
-    assert words in lb.watched(SWAP, seen)["notes"][-1]
-    assert "ended early" in lb.absence({**seen, "finished": False})
-    assert lb.watched(SWAP, {"skipped": True}) == SWAP
-    assert lb.watched(SWAP, {"msg": "no watch"})["notes"][-1] == "The virtual address was not measured: no watch"
+    assert words in records.watched(SWAP, seen)["notes"][-1]
+    assert "ended early" in records.absence({**seen, "finished": False})
+    assert records.watched(SWAP, {"skipped": True}) == SWAP
+    assert records.watched(SWAP, {"msg": "no watch"})["notes"][-1] == "The virtual address was not measured: no watch"
 
 
 def test_an_upgrade_and_its_way_back_are_one_change() -> None:
     failed = {**SWAP, "error": "it did not start"}
     back = {**SWAP, "outcome": "restored", "steps": [2], "notes": ["b"]}
-    both = lb.swaps(failed, back)
+    both = records.swaps(failed, back)
     assert (both["outcome"], both["steps"], both["notes"], both["downtime"]) == ("restored", [1, 2], ["a", "b"], 2.0)
     assert both["error"] == "it did not start"
-    assert lb.swaps(failed, {**back, "outcome": "unchanged"})["steps"] == [1]
-    assert lb.swaps({}, back) == back
-    assert lb.swaps({**failed, "downtime": None}, back)["downtime"] is None
+    assert records.swaps(failed, {**back, "outcome": "unchanged"})["steps"] == [1]
+    assert records.swaps({}, back) == back
+    assert records.swaps({**failed, "downtime": None}, back)["downtime"] is None
     assert [node_changes.downtime(failed), node_changes.downtime({"downtime": None})] == ["1.00 s", "an unknown time"]
 
 
 def test_the_summary_for_the_planner() -> None:
     package = {"name": "haproxy", "version": "2.6.13", "arch": "amd64", "sha256": "0", "size": 10, "installed_size": 20}
-    found = lb.summary(node(), package, "balancers", 1, "haproxy")
+    found = detection.summary(node(), package, "balancers", 1, "haproxy")
     assert (found["product"], found["version"], found["disk_needed"], found["cluster"]) == (
         "haproxy",
         "2.6.12",
         60,
         "balancers",
     )
-    assert lb.summary(node(), {}, "balancers", 1, "cloudant")["package"] is None
+    assert detection.summary(node(), {}, "balancers", 1, "cloudant")["package"] is None
+
+
+def test_extra_variables_do_not_make_every_host_a_balancer():
+    hosts = {name: {"cloudant_lb_stats_url": "u", "fleet_cluster": "east"} for name in ("lb1", "lb2", "db1", "app")}
+    hosts["lb3"] = {"cloudant_lb_endpoint": {"stats_url": "from a play variable", "cluster": "east"}}
+    assert peers.others(hosts, "lb1", "east", {"cloudant_lb": ["lb1", "lb2", "lb3"]}) == ["lb2", "lb3"]

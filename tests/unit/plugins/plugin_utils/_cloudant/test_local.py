@@ -52,7 +52,7 @@ OUT = {"name": "db1.lan", "out": True, "up": False, "status": "NOLB", "check_cod
         (page({**OUT, "name": "s1", "address": "10.0.0.1:5984"}), "enabled", ""),
         (page({"name": "db2.lan"}), "enabled", "shows 0 servers of the node, among: db2.lan. Expected: one"),
         (page(OUT, {"name": "s1", "address": "10.0.0.1:5984"}), "enabled", "shows 2 servers of the node"),
-        ({"item": {"stats_url": URL}, "msg": "401"}, "enabled", "cannot be asked: 401"),
+        ({"item": {"stats_url": URL}, "msg": "401"}, "enabled", "is unreachable: 401"),
     ],
 )
 def test_a_balancer_shows_the_state_or_what_else(seen: dict[str, Any], state: str, words: str) -> None:
@@ -68,9 +68,9 @@ def test_an_upgrade_under_traffic_is_refused() -> None:
     assert local.of_traffic([], [], True) == []
     found = local.of_traffic(quiet, busy, True)
     assert ids(found) == [("traffic", "error")] and f"{URL} shows 2 requests" in found[0]["message"]
-    blind = [{"item": {"stats_url": URL}, "msg": "401"}]
-    assert ids(local.of_traffic(quiet, blind, True)) == [("traffic-unseen", "error")]
-    assert ids(local.of_traffic(blind, quiet, True)) == [("traffic-unseen", "error")]
+    unreachable = [{"item": {"stats_url": URL}, "msg": "401"}]
+    assert ids(local.of_traffic(quiet, unreachable, True)) == [("traffic-unseen", "error")]
+    assert ids(local.of_traffic(unreachable, quiet, True)) == [("traffic-unseen", "error")]
     # A balancer that was restarted counts from the beginning.
     assert local.of_traffic(busy, quiet, True) == []
 
@@ -121,5 +121,5 @@ def test_copies_that_did_not_catch_up_are_named() -> None:
     behind = {"database": "metrics", "range": "0-7", "source": "a", "target": "b", "at": 3, "wanted": 5}
     seen = {"pairs": {"done": 1, "total": 2}, "behind": [behind], "differing_maps": ["new"], "jobs": {"a": 0}}
     said = local.not_in_sync(seen, 60)
-    assert "After 60 s, 1 of 2 pairs" in said and "metrics 0-7 from a to b at 3 of 5" in said and "only: new" in said
+    assert "After 60 s, 1 of 2 replica pairs" in said and "metrics 0-7 from a to b at 3 of 5" in said and "only: new" in said
     assert local.not_in_sync({"msg": "a member is away", "reason": "members"}, 60) == "a member is away"

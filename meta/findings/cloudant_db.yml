@@ -1,0 +1,203 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+administrator-none:
+  severity: error
+  meaning: CouchDB 3 does not start without an administrator.
+  action: Add one on each node.
+api-credentials:
+  severity: error
+  meaning: The credentials are not a server administrator's.
+  action: Set `cloudant_db_admin_user` and `cloudant_db_admin_password`.
+api-removed:
+  severity: warning
+  meaning: CouchDB 3 removes port 5986, local replication endpoints and two size fields.
+  action: Update the clients that use them.
+api-tls:
+  severity: error
+  meaning: The TLS certificate cannot be verified.
+  action: Set `cloudant_db_ca_path`, or renew the certificate.
+api-unreachable:
+  severity: error
+  meaning: The node's API does not respond.
+  action: Check `cloudant_db_host` and `cloudant_db_port`.
+balancer-check:
+  severity: [error, blocker]
+  meaning: HAProxy does not check `/_up`.
+  action: Set `option httpchk GET /_up` and `http-check disable-on-404`.
+balancer-none:
+  severity: warning
+  meaning: No load balancer is configured, so draining is not verified.
+  action: Set `cloudant_db_balancers`.
+balancer-server:
+  severity: error
+  meaning: No unique HAProxy server matches the node.
+  action: Set `cloudant_db_server`.
+balancer-server-down:
+  severity: error
+  meaning: HAProxy does not show the node as up.
+  action: Fix its health check, or enable the server.
+balancer-unreachable:
+  severity: error
+  meaning: A statistics page cannot be read.
+  action: Correct `cloudant_db_balancers`.
+cluster-unchecked:
+  severity: error
+  meaning: The cluster cannot be queried.
+  action: Fix the error in the message.
+configuration-elsewhere:
+  severity: error
+  meaning: The server's uuid differs from that in the ini files.
+  action: Correct `cloudant_db_etc_dir`.
+configuration-locked:
+  severity: error
+  meaning: The last ini file is not writable by root.
+  action: Check for a read-only mount or an immutable file.
+cookie-monster:
+  severity: error
+  meaning: CouchDB 3.2 and later do not start with the old default cookie.
+  action: Change it on all nodes, and restart them together.
+copies-unread:
+  severity: error
+  meaning: The node's shards cannot be read locally.
+  action: Check the bind addresses and ports in its configuration.
+data-format:
+  severity: error
+  meaning: The old version may be unable to read the data, so rollback is refused.
+  action: Replicate into a new cluster of the old version.
+data-missing:
+  severity: blocker
+  meaning: An unreplicated shard lost data during the change.
+  action: Check `database_dir`, or accept after a run has reported it.
+database-unreadable:
+  severity: error
+  meaning: A database's shards or `_security` cannot be read.
+  action: Check the server's log.
+default-changed:
+  severity: warning
+  meaning: "`default.ini` or `default.d` was edited, and will be replaced."
+  action: Move your settings to `local.d`.
+defaults-differ:
+  severity: warning
+  meaning: The new version changes defaults that applications notice.
+  action: Adapt the applications, or set the listed values in `local.ini`.
+format-former:
+  severity: info
+  meaning: The new version is configured to keep the old checksum and password hash formats.
+  action: Remove the settings once you need no rollback.
+format-one-way:
+  severity: warning
+  meaning: The new version converts database files, after which rollback is refused.
+  action: Back up the data directory, or migrate to a new cluster.
+in-maintenance:
+  severity: error
+  meaning: A member is in maintenance mode, and this run does not resume it.
+  action: Return it to service once it has caught up.
+javascript-engine:
+  severity: [warning, info]
+  meaning: The JavaScript engine changes, or cannot be determined.
+  action: Test your design documents on the new version.
+maintenance-unsure:
+  severity: error
+  meaning: Maintenance mode could not be verified on this node.
+  action: Fix the error in the message.
+member-count-differs:
+  severity: error
+  meaning: The cluster and the inventory have different numbers of members.
+  action: Give every member the same `fleet_cluster`.
+member-down:
+  severity: error
+  meaning: No node is connected to a member.
+  action: Start the member, or remove it from the cluster.
+member-not-ready:
+  severity: error
+  meaning: A member is still seeding.
+  action: Wait until it is ready.
+member-unknown:
+  severity: error
+  meaning: A connected node is not a member.
+  action: Stop it, or add it to the cluster.
+member-unreached:
+  severity: error
+  meaning: A member's API does not respond.
+  action: Start the member, or correct its address.
+members-changed:
+  severity: error
+  meaning: The members changed during the upgrade.
+  action: Check `-name` in `vm.args`.
+membership-differs:
+  severity: error
+  meaning: The nodes report different members.
+  action: Compare cookies and names in `vm.args`.
+name-repeated:
+  severity: error
+  meaning: Two addresses lead to the same node.
+  action: Set `cloudant_db_host` to each node's own address.
+name-unknown:
+  severity: error
+  meaning: A node's Erlang name cannot be detected.
+  action: Set `cloudant_db_host` to the host in its Erlang name.
+node-alone:
+  severity: warning
+  meaning: A single node has downtime.
+  action: Schedule a maintenance window.
+package-system:
+  severity: blocker
+  meaning: The Cloudant Local installer is for another operating system.
+  action: Use the matching installer, or accept.
+package-unproved:
+  severity: warning
+  meaning: The Cloudant Local installer has no checksum.
+  action: Set `sha256` in `fleet_package`.
+product-differs:
+  severity: error
+  meaning: The node runs the other product.
+  action: Correct `cloudant_db_flavour`.
+security-changed:
+  severity: blocker
+  meaning: Replicas disagree on `_security`, or an unreplicated shard lost it.
+  action: Set the right object, or accept after a run has reported it.
+service-not-running:
+  severity: error
+  meaning: The service is stopped.
+  action: Start it.
+service-unknown:
+  severity: error
+  meaning: The service does not exist.
+  action: Set `cloudant_db_service`.
+shard-copies-missing:
+  severity: error
+  meaning: Some shard replicas are unavailable.
+  action: Return their nodes to service.
+shard-copies-uneven:
+  severity: error
+  meaning: Some ranges of a database have fewer replicas than others.
+  action: Add the missing replicas.
+shard-copy-single:
+  severity: blocker
+  meaning: A database has one replica, and is unavailable while its node is down.
+  action: Add replicas, or accept.
+sync-unproved:
+  severity: blocker
+  meaning: "`recover` cannot verify that an unreachable node has caught up."
+  action: Accept if you know that it has.
+traffic:
+  severity: error
+  meaning: A load balancer counted client requests to Cloudant Local.
+  action: Stop the traffic.
+traffic-not-off:
+  severity: error
+  meaning: Cloudant Local cannot be upgraded with production traffic.
+  action: Stop the traffic, and set `cloudant_db_traffic_is_off`.
+traffic-unseen:
+  severity: error
+  meaning: A load balancer's request counters cannot be read.
+  action: Correct `cloudant_db_balancers`.
+views-changed:
+  severity: blocker
+  meaning: A view fails or gives different results on the new version.
+  action: Fix the design document and run again, run `recover`, or accept.
+weatherreport:
+  severity: [blocker, warning]
+  meaning: weatherreport printed an error or a warning.
+  action: Fix the problem, or accept.

@@ -1,0 +1,88 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Validate HAProxy's configuration with the environment, arguments and working directory of its service."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import os
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+Start = collections.namedtuple("Start", ["arguments", "environment", "directory"])
+
+PROPERTIES = "ExecStart,Environment,EnvironmentFiles,EnvironmentFile,WorkingDirectory"
+WITH_VALUE = ("-f", "-C", "-L", "-n", "-N", "-m")
+FLAGS = ("-dr", "-dW", "-W", "-Ws")
+"""Only these options affect parsing. Others would silence the check or address the running process (-q, -sf, -x)."""
+RUNTIME_VARIABLES = ("HAPROXY_MWORKER", "HAPROXY_PROCESSES", "HAPROXY_STARTUPLOGS", "NOTIFY_SOCKET")
+SECRET = re.compile("pass|pw|secret|token|key|auth|cred", re.IGNORECASE)
+
+
+def service_start(service, program, pid, run=run_command):
+    # type: (str, str, Optional[int], Callable[..., Any]) -> Start
+    """Return how the service will next start HAProxy. A script cannot be predicted, so its running process is used instead."""
+    shown = service_info.properties(run(["systemctl", "show", service, "--property", PROPERTIES]).out)
+    unit = {key: values[0] for key, values in shown.items()}
+    command = restart.start_command(unit)
+    direct = bool(command) and os.path.basename(command[0]).startswith(os.path.basename(program))
+    process = "/proc/{0}".format(pid)
+    running = [] if direct or not pid else restart.proc_words(process, "cmdline")
+    if running:
+        entries = [entry for entry in restart.proc_words(process, "environ") if not entry.startswith(RUNTIME_VARIABLES)]
+        environment = dict(entry.partition("=")[::2] for entry in entries)
+        return Start(running[1:], environment, environment.get("PWD", "/"))
+    if not direct:
+        return Start([], script_environment(service), "/")
+    stated = run(["systemctl", "show-environment"]).out + " " + unit.get("Environment", "")
+    environment = restart.environment(stated, service_info.unit_environment_files(shown, ""))
+    return Start(restart.start_arguments(unit, environment), environment, unit.get("WorkingDirectory", "/").lstrip("!-"))
+
+
+def script_environment(service, root=""):
+    # type: (str, str) -> Dict[str, str]
+    """Return the variables in the files that init scripts source."""
+    found = restart.environment("", [root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")])
+    return {re.sub(r"^export\s+", "", name): value for name, value in found.items()}
+
+
+def check_arguments(arguments, config):
+    # type: (List[str], str) -> List[str]
+    """Return the arguments for haproxy -c. config is used if the service names no file."""
+    kept = []  # type: List[str]
+    words = iter(arguments)
+    for word in words:
+        if word == "--":
+            kept += [part for path in words for part in ("-f", path)]
+        elif word in WITH_VALUE:
+            kept += [word, next(words, "")]
+        elif word in FLAGS:
+            kept.append("-W" if word == "-Ws" else word)
+    return ["-c"] + kept + ([] if "-f" in kept else ["-f", config])
+
+
+def validate(program, start, config):
+    # type: (str, Start, str) -> str
+    """Return HAProxy's error, or "" if it accepts the configuration."""
+    directory = start.directory if os.path.isdir(start.directory) else "/"
+    # Not -C, of which HAProxy honors only the last.
+    in_directory = ["/bin/sh", "-c", 'cd "$0" && exec "$@"', directory]
+    result = run_command(in_directory + [program] + check_arguments(start.arguments, config), start.environment)
+    if result.rc == 0:
+        return ""
+    output = result.out + result.err
+    secrets = [value for name, value in start.environment.items() if value and SECRET.search(name) and name not in ("PWD", "OLDPWD")]
+    for secret in sorted(secrets, key=len, reverse=True):
+        output = output.replace(secret, "********")
+    return said(result._replace(out="", err=output))

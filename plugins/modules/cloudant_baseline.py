@@ -1,0 +1,122 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: cloudant_baseline
+short_description: Record and compare the views and unreplicated shards of a CouchDB node
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Runs on the node, before and after an upgrade.
+  - Compares unreplicated shards by identity, update sequence, document count and C(_security). Deleted databases are ignored.
+  - Builds each distinct design document's views from the same sample documents before and after, in temporary node-local databases named
+    C(dbfleet_view_check_*). The samples are stored in O(state_dir), readable by their owner only.
+extends_documentation_fragment:
+  - dbfleet.upgrade.cloudant.on_node
+attributes:
+  check_mode:
+    support: none
+    description: Evaluating views needs a temporary database.
+options:
+  state:
+    description:
+      - V(recorded) starts a new baseline if the node is in service, and completes it if the node is in maintenance mode.
+      - V(compared) compares the node with the baseline.
+    type: str
+    choices: [recorded, compared]
+    required: true
+  state_dir:
+    description: Directory for the baseline.
+    type: path
+    default: /var/lib/dbfleet
+  views:
+    description: Whether to check views.
+    type: bool
+    default: true
+"""
+
+EXAMPLES = r"""
+- name: Compare the node with its baseline
+  dbfleet.upgrade.cloudant_baseline:
+    state: compared
+    username: admin
+    password: "{{ couchdb_admin_password }}"
+  register: comparison
+  failed_when: comparison.differences | length > 0
+"""
+
+RETURN = r"""
+complete:
+  description: False if the node has unreplicated shards, which need a second call in maintenance mode.
+  returned: when O(state=recorded)
+  type: bool
+differences:
+  description: The differences, each with C(message) and C(id), which is V(data-missing), V(security-changed) or V(views-changed).
+  returned: when O(state=compared)
+  type: list
+  elements: dict
+before:
+  description: The baseline's numbers of unreplicated shards (C(sole_copies)), their C(documents), and C(views).
+  returned: when O(state=compared)
+  type: dict
+after:
+  description: The same numbers now.
+  returned: when O(state=compared)
+  type: dict
+not_compared:
+  description: Unreplicated shards without a baseline.
+  returned: when O(state=compared)
+  type: list
+  elements: str
+notes:
+  description: Views that were left out, and why.
+  returned: when O(state=compared)
+  type: list
+  elements: str
+replicated:
+  description: Whether any shard of the node has a replica on another node.
+  returned: when O(state=compared)
+  type: bool
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.baseline import Baseline
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ON_NODE_ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["recorded", "compared"], "required": True},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "views": {"type": "bool", "default": True},
+}
+SPEC = {"argument_spec": dict(ON_NODE_ARGUMENTS, **ARGUMENTS)}
+
+
+def answer(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    baseline = Baseline(connect_locally(params), params)
+    return baseline.record() if params["state"] == "recorded" else baseline.compare()
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(**SPEC)
+    run(module, lambda: answer(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

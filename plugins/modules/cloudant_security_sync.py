@@ -1,0 +1,115 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: cloudant_security_sync
+short_description: Update the security objects that a CouchDB node missed while it was out of service
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Compares C(_security) of each replicated database on one node with that of the other replicas.
+  - If the other replicas agree with each other, their object is written to the node's shards. This also works in maintenance mode.
+  - A node older than CouchDB 3.0 can be compared only while it is in service, and the repair is left to CouchDB.
+extends_documentation_fragment:
+  - dbfleet.upgrade.cloudant
+  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.requests
+attributes:
+  check_mode:
+    support: full
+    description: Reports the differences without repairing them.
+options:
+  nodes:
+    description: Every member of the cluster. The first is the node to update.
+    type: list
+    elements: dict
+    required: true
+    suboptions:
+      host:
+        description: Name or address of the node.
+        type: str
+        required: true
+      port:
+        description: Clustered HTTP port. Defaults to O(port).
+        type: int
+      name:
+        description: Erlang name, for versions before 2.2.
+        type: str
+  wait:
+    description: Seconds to wait for the replicas to agree.
+    type: int
+    default: 60
+"""
+
+EXAMPLES = r"""
+- name: Update couchdb1 before it leaves maintenance mode
+  dbfleet.upgrade.cloudant_security_sync:
+    nodes:
+      - host: couchdb1.example.com
+      - host: couchdb2.example.com
+      - host: couchdb3.example.com
+    username: admin
+    password: "{{ couchdb_admin_password }}"
+  delegate_to: localhost
+"""
+
+RETURN = r"""
+updated:
+  description: The databases whose C(_security) was updated on the node.
+  returned: success
+  type: list
+  elements: str
+differences:
+  description: The databases whose replicas still disagree, each with C(id) and C(message).
+  returned: success
+  type: list
+  elements: dict
+"""
+
+import time
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS, targets
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+ARGUMENTS = {
+    "nodes": {"type": "list", "elements": "dict", "required": True, "options": dict(ADDRESS, name={"type": "str"})},
+    "wait": {"type": "int", "default": 60},
+}
+SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
+
+
+def answer(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    clients = [connect(target) for target in targets(params, "nodes")]
+    names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
+    missing = sorted(set(clients[0].membership()["cluster_nodes"]) - set(names))
+    if missing:
+        raise FleetError("No address is given for {0}".format(some(missing)), remedy="list every member in nodes", reason="members")
+    return SecuritySync(dict(zip(names, clients)), names[0], check_mode).run(params["wait"], time.time, time.sleep)
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(supports_check_mode=True, **SPEC)
+    run(module, lambda: answer(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,83 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: haproxy_config_info
+short_description: Validate HAProxy's configuration as its service would load it
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Runs C(haproxy -c) with the environment, configuration files, options and working directory of the systemd unit.
+  - If a script starts HAProxy, these are taken from the running process, or else from C(/etc/default) and C(/etc/sysconfig).
+  - The environment is not returned, because it may hold secrets.
+attributes:
+  check_mode:
+    support: full
+    description: Changes nothing.
+options:
+  service:
+    description: Name of the service.
+    type: str
+    default: haproxy
+  program:
+    description: The HAProxy binary to validate with, which may be that of another version.
+    type: path
+    default: /usr/sbin/haproxy
+  config:
+    description: The configuration file, used if the service names none.
+    type: path
+    default: /etc/haproxy/haproxy.cfg
+  pid:
+    description: ID of the running HAProxy process, used if a script starts it.
+    type: int
+"""
+
+EXAMPLES = r"""
+- name: Check that HAProxy would start
+  dbfleet.upgrade.haproxy_config_info:
+  become: true
+  register: haproxy_config
+  failed_when: not haproxy_config.valid
+"""
+
+RETURN = r"""
+valid:
+  description: Whether HAProxy accepts the configuration.
+  returned: success
+  type: bool
+error:
+  description: HAProxy's first alert; empty if the configuration is valid.
+  returned: success
+  type: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import service_start, validate
+
+ARGUMENTS = {
+    "service": {"type": "str", "default": "haproxy"},
+    "program": {"type": "path", "default": "/usr/sbin/haproxy"},
+    "config": {"type": "path", "default": "/etc/haproxy/haproxy.cfg"},
+    "pid": {"type": "int"},
+}
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    params = module.params
+    error = validate(params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"])
+    module.exit_json(changed=False, valid=not error, error=error)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,75 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check that the load balancers can take a database node out of rotation."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    Facts,
+    Finding,
+    finding,
+    some,
+)
+
+REFUSALS = {
+    "match": "balancer-server",
+    "check": "balancer-check",
+    "name": "maintenance-unsure",
+    "no-effect": "maintenance-unsure",
+}
+"""Finding ids by the failure reason of cloudant_maintenance."""
+CHECK = re.compile(r"^\[notice\] \S+ \S+ \S+ \S+ undefined (\S+) \S+ (?:GET|HEAD|OPTIONS) (\S+) \d+ ", re.MULTILINE)
+"""Matches the client and path of a logged request without a Host header."""
+LATEST = 10
+"""Only recent health checks count, because the balancer may have been reconfigured."""
+
+
+def of_leaving(result: Facts) -> list[Finding]:
+    """Return findings for a dry run of cloudant_maintenance. Unreachable servers have their own findings."""
+    if result.get("reason") in REFUSALS:
+        message, _do, remedy = str(result["msg"]).rstrip(".").partition(". What to do: ")
+        return [finding(REFUSALS[result["reason"]], "error", message, remedy)]
+    return [
+        finding(
+            "balancer-server-down",
+            "error",
+            f"{one['stats_url']} shows {one['server']} as {one['status']}, although the node is up",
+            "fix its health check, or enable the server in HAProxy",
+        )
+        for one in (result.get("seen") or {}).get("balancers", ())
+        if one["status"] and not one["status"].startswith("UP")
+    ]
+
+
+def of_checks(log: Facts) -> list[Finding]:
+    """Return findings for health checks of a path other than /_up, which the log shows without a Host header."""
+    requested: dict[str, list[str]] = {}
+    for peer, page in CHECK.findall(str(log.get("stdout") or "")):
+        requested.setdefault(peer, []).append(page)
+    return [
+        finding(
+            "balancer-check",
+            "blocker",
+            f"{peer} checks {some(sorted(pages))} instead of /_up, so it would keep sending requests to a node in maintenance mode",
+            "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy; or add balancer-check to"
+            " fleet_accept if that client is not a load balancer",
+        )
+        for peer, pages in ((peer, set(pages[-LATEST:])) for peer, pages in sorted(requested.items()))
+        if "/_up" not in pages
+    ]
+
+
+def loop_items(balancers: Sequence[Facts]) -> list[dict[str, Any]]:
+    """Return the balancers without credentials, because Ansible prints loop items."""
+    return [{"index": index, "stats_url": without_login(one["stats_url"])} for index, one in enumerate(balancers)]
+
+
+def without_login(url: str) -> str:
+    """Mask the credentials in a URL. haproxy_info rejects such a URL, masked or not."""
+    return re.sub(r"(?<=://)[^/]*@", "***@", url)

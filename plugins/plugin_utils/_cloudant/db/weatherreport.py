@@ -1,0 +1,46 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turn the output of CouchDB's weatherreport into findings."""
+
+from __future__ import annotations
+
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    Facts,
+    Finding,
+    finding,
+    some,
+)
+
+WEATHER = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
+HARMLESS = ("debug", "info", "notice")
+WARNINGS = ("warn", "warning")
+NOT_RUN = ("Bad rpc call", "Could not run check")
+SHOWN = 150
+"""Maximum characters quoted from a line."""
+
+
+def of_weather(result: Facts) -> list[Finding]:
+    """Return a blocker for errors and a warning for warnings. A check that could not run is only a warning."""
+    lines = [match.groupdict() for match in WEATHER.finditer(result.get("stdout") or "")]
+    relevant = [line for line in lines if line["level"] not in HARMLESS]
+    bad = [line for line in relevant if line["level"] not in WARNINGS and not line["text"].startswith(NOT_RUN)]
+    return [
+        finding(
+            "weatherreport",
+            severity,
+            f"weatherreport says: {some(_quote(line) for line in found)}",
+            "fix the problem, or add weatherreport to fleet_accept",
+        )
+        for severity, found in (("blocker", bad), ("warning", [line for line in relevant if line not in bad]))
+        if found
+    ]
+
+
+def _quote(line: Facts) -> str:
+    text = line["text"].rstrip(".")
+    short = text if len(text) <= SHOWN else text[:SHOWN] + "..."
+    return f"[{line['level']}] of {line['node']}: {short}"

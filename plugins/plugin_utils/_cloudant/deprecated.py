@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Released functions of the cloudant_db and cloudant_lb filters that the roles no longer use."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import record
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import configuration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts
+
+
+def changed_security(before: Facts, after: Facts) -> list[str]:
+    """Return the databases whose _security differs from cluster.json."""
+    now = record(after)["security"]
+    return sorted(name for name, old in before["security"].items() if now.get(name, old) != old)
+
+
+def gone_back(before: Facts, after: Facts) -> list[str]:
+    """Return the losses between two results of cloudant_copies_info."""
+    return [one["message"] for one in baseline.shard_differences(before.get("copies", {}), after["copies"])]
+
+
+def without_baseline(before: Facts, after: Facts) -> list[str]:
+    """List the shards that have no baseline."""
+    return (
+        []
+        if before
+        else [f"{shard}: the server was down when its baseline was due" for shard in after["copies"]["shards"]]
+    )
+
+
+def counted(result: Facts) -> dict[str, int]:
+    """Count the shards and documents in a result of cloudant_copies_info."""
+    return baseline.counts(result.get("copies", {}))
+
+
+def shares(result: Facts) -> bool:
+    """Return whether any shard of the node has another replica."""
+    return baseline.has_replicas(result["copies"])
+
+
+def reading(node: Facts, file: str, copy: str) -> list[str]:
+    """Return HAProxy's -f options, with a copy in place of the file."""
+    return [word for path in configuration(node, file) for word in ("-f", copy if path == file else path)]

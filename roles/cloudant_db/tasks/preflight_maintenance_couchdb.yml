@@ -1,0 +1,38 @@
+---
+- name: Read the configuration
+  ansible.builtin.include_tasks: read_config.yml
+
+- name: Read the node's shards
+  ansible.builtin.include_tasks: query_shards.yml
+
+- name: Check maintenance mode
+  when: __cloudant_db_balancers.results | rejectattr('backends', 'defined') | length == 0
+  block:
+    - name: Set maintenance mode in check mode
+      ansible.builtin.include_tasks: maintenance_couchdb.yml
+      vars:
+        cloudant_db_state: enabled
+        cloudant_db_is_trial: true
+
+  rescue:
+    - name: Record the error
+      ansible.builtin.set_fact:
+        __cloudant_db_maintained: "{{ ansible_failed_result }}"
+
+- name: Read recent health checks from the log
+  ansible.builtin.command:
+    argv: [tail, -c, "100000", "{{ __cloudant_db_config.files | dbfleet.upgrade.cloudant_db('setting', 'log', 'file') | default('', true) }}"]
+  register: __cloudant_db_log
+  no_log: true  # the log may contain credentials
+  check_mode: false
+  changed_when: false
+  failed_when: false
+  when: cloudant_db_node.nodes | length > 1
+
+- name: Record the findings
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ fleet_findings + __cloudant_db_configured + (__cloudant_db_maintained | default({}) | dbfleet.upgrade.cloudant_db('of_leaving'))
+      + (__cloudant_db_log | dbfleet.upgrade.cloudant_db('of_checks')) }}"
+  vars:
+    __cloudant_db_configured: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('of_configuration', __cloudant_db_config.files, __cloudant_db_shards,
+      cloudant_db_etc_dir) }}"

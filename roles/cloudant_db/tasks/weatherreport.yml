@@ -1,0 +1,14 @@
+---
+# weatherreport exits with 1 whenever it prints anything, so only its output counts.
+# It briefly creates a file in the data directory.
+- name: Run weatherreport
+  ansible.builtin.command:
+    argv: [timeout, "120", "{{ cloudant_db_weatherreport }}", -c, "{{ cloudant_db_etc_dir }}"]
+  register: __cloudant_db_weather
+  check_mode: false
+  changed_when: false
+  failed_when: false
+
+- name: Record the findings of weatherreport
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ fleet_findings + (__cloudant_db_weather | dbfleet.upgrade.cloudant_db('of_weather')) }}"

@@ -1,0 +1,187 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks of a rolling upgrade against real CouchDB, while applications keep working."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from threading import Event
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.modules import (
+    cloudant_baseline,
+    cloudant_cluster_info,
+    cloudant_node_info,
+    cloudant_security_sync,
+    cloudant_sync,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from dbfleet_lab.cache import Cache
+from dbfleet_lab.couch_binaries import NEW, fetch
+
+HOST = "127.0.0.1"
+MAINTENANCE = "/_node/_local/_config/couchdb/maintenance_mode"
+
+
+def call(module, server, check_mode=False, **arguments):
+    result = execute(
+        module, {"port": server.port, "username": server.user, "password": server.password, **arguments}, check_mode
+    )
+    assert not result.get("failed"), result["msg"]
+    return result
+
+
+def call_cluster(module, nodes, **arguments):
+    return call(module, nodes[0], nodes=[{"host": HOST, "port": node.port} for node in nodes], **arguments)
+
+
+@pytest.fixture
+def baseline(tmp_path):
+    return lambda server, state: call(cloudant_baseline, server, state=state, state_dir=str(tmp_path))
+
+
+def enter_maintenance(server, baseline):
+    complete = baseline(server, "recorded")["complete"]
+    server.put(MAINTENANCE, "true")
+    assert complete or baseline(server, "recorded")["complete"]
+
+
+def shard_path(server, database):
+    name = next(name for name in server.get("/_node/_local/_all_dbs") if f"/{database}." in name)
+    return "/_node/_local/" + name.replace("/", "%2F")
+
+
+def test_views_survive_an_upgrade_with_concurrent_writes(old, baseline):
+    views = {
+        "lib": {"double": "exports.of = function (n) { return 2 * n; };"},
+        "sum/é x": {"map": "function (d) { emit(d._id, require('views/lib/double').of(d.n)); }", "reduce": "_sum"},
+        "random": {"map": "function (d) { emit(Math.random(), null); }"},
+    }
+    for name, query in (("a%2Fb", ""), ("same", ""), ("parts", "?partitioned=true")):
+        old.put(f"/{name}{query}")
+        old.put(f"/{name}/p:1%20%2F+", {"n": 1, "_attachments": {"a": {"content_type": "text/plain", "data": "eA=="}}})
+        old.put(f"/{name}/_design/app", {"views": views})
+    old.post("/parts/_index", {"index": {"fields": ["n"]}})
+    old.put("/same/_design/broken", {"language": "cobol", "views": {"v": {"map": "x"}}})
+    assert not baseline(old, "recorded")["complete"]
+    old.put("/same/late", {"n": 2})
+    old.put(MAINTENANCE, "true")
+    assert baseline(old, "recorded")["complete"]
+    old.start(NEW)
+    result = baseline(old, "compared")
+    assert (result["differences"], result["after"]["views"]) == ([], 3), result["notes"]
+    assert ["_design/broken/_view/v already failed" in note for note in result["notes"]] == [True]
+    assert not [name for name in old.get("/_node/_local/_all_dbs") if "dbfleet" in name]
+
+
+def test_changed_query_servers_are_found(start_couchdb, baseline, monkeypatch, tmp_path):
+    def use_engine(prelude):
+        main = tmp_path / "main.js"
+        source = (fetch(Cache.of_user(), NEW) / "couchdb/share/server/main.js").read_text()
+        main.write_text(source.replace("sandbox.emit =", f"{prelude} sandbox.emit ="))
+        monkeypatch.setenv("COUCHDB_QUERY_SERVER_LEGACY", f"./bin/couchjs {main}")
+
+    use_engine("sandbox.legacy = 1;")
+    server = start_couchdb(NEW, config={"native_query_servers": {"enable_erlang_query_server": True}})
+    server.put("/shop?q=1")
+    server.post("/shop/_bulk_docs", {"docs": [{"_id": f"{n:03}", "n": n} for n in range(100)]})
+    views = {
+        "rare": {"map": "function (d) { if (d.n == 50) emit(legacy, 1); }"},
+        "value": {"map": "function (d) { emit(1, typeof legacy); }"},
+        "reduce": {"map": "function (d) { emit(1, 1); }", "reduce": "function () { return legacy; }"},
+        "fine": {"map": "function (d) { emit(d.n, 1); }"},
+    }
+    server.put("/shop/_design/js", {"language": "legacy", "views": views})
+    server.put("/shop/_design/erl", {"language": "erlang", "views": {"native": {"map": "fun({D}) -> Emit(1, 1) end."}}})
+    assert server.get("/shop/_design/js/_view/rare")["rows"]
+    enter_maintenance(server, baseline)
+    use_engine("")
+    server.configure({"native_query_servers": {"enable_erlang_query_server": False}})
+    server.start()
+    found = dict(
+        one["message"].partition("/_view/")[2].split(" ", 1) for one in baseline(server, "compared")["differences"]
+    )
+    assert sorted(found) == ["native", "rare", "reduce", "value"]
+    assert "0 instead of 1" in found["rare"] and "unknown_query_language" in found["native"]
+
+
+def test_client_changes_are_no_loss_but_a_damaged_shard_is(new, baseline, tmp_path):
+    for name in ("deleted", "lost", "opened"):
+        new.put(f"/{name}?q=1")
+    enter_maintenance(new, baseline)
+    new.delete("/deleted")
+    new.put("/created")
+    new.put(shard_path(new, "opened") + "/_security", {})
+    assert baseline(new, "compared")["differences"] == []
+    new.delete(shard_path(new, "lost"))
+    recorded = tmp_path / "maintenance_copies.json"
+    recorded.write_text(recorded.read_text().replace("_admin", "staff"))
+    assert {one["id"] for one in baseline(new, "compared")["differences"]} == {"data-missing", "security-changed"}
+
+
+def test_wrong_data_directory_is_not_mistaken_for_deleted_databases(start_couchdb, baseline, tmp_path):
+    server = start_couchdb(NEW)
+    enter_maintenance(server, baseline)
+    server.configure({"couchdb": {"database_dir": tmp_path / "empty"}})
+    server.start()
+    assert {one["id"] for one in baseline(server, "compared")["differences"]} == {"data-missing"}
+
+
+def test_missed_security_change_is_applied_before_the_node_serves(nodes):
+    revoked = {"members": {"names": ["only-me"]}}
+    nodes[1].put("/shop?q=1&n=2")
+    (holders,) = nodes[1].get("/shop/_shards")["shards"].values()
+    nodes = sorted(nodes, key=lambda node: node.name not in holders)
+    nodes[0].put(MAINTENANCE, "true")
+    nodes[1].put(shard_path(nodes[1], "shop") + "/_security", revoked)
+    own = shard_path(nodes[0], "shop") + "/_security"
+    assert call_cluster(cloudant_security_sync, nodes, wait=0, check_mode=True)["changed"]
+    assert nodes[0].get(own) != revoked
+    result = call_cluster(cloudant_security_sync, nodes)
+    assert (result["updated"], result["differences"], nodes[0].get(own)) == (["shop"], [], revoked)
+    assert not call_cluster(cloudant_security_sync, nodes)["changed"]
+
+
+def test_peers_that_disagree_are_reported_and_not_copied(nodes):
+    nodes[0].put("/shop?q=1")
+    for node in nodes:
+        node.put(shard_path(node, "shop") + "/_security", {"members": {"names": [node.name]}})
+    result = call_cluster(cloudant_security_sync, nodes, wait=0)
+    assert not result["changed"]
+    assert [one["message"] for one in result["differences"]] == ["the replicas of shop disagree"]
+
+
+def test_gates_pass_while_databases_are_created_and_deleted(nodes, baseline):
+    stop = Event()
+
+    def application():
+        for number in range(2000):
+            nodes[1].put(f"/tenant{number}?q=1")
+            nodes[1].put(f"/tenant{number}/_security", {"members": {"names": [str(number)]}})
+            nodes[1].put(f"/tenant{number}/doc", {})
+            if number > 1:
+                nodes[1].delete(f"/tenant{number - 2}")
+            if stop.wait(0.05):
+                break
+
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(application)
+        try:
+            for _attempt in range(5):
+                assert call_cluster(cloudant_cluster_info, nodes)["problems"] == []
+            enter_maintenance(nodes[0], baseline)
+            assert baseline(nodes[0], "compared")["differences"] == []
+            assert call_cluster(cloudant_sync, nodes, node=nodes[0].name, interval=0.2, wait=60)["in_sync"]
+            call_cluster(cloudant_security_sync, nodes, wait=0)
+            nodes[0].put(MAINTENANCE, "false")
+            assert call_cluster(cloudant_security_sync, nodes)["differences"] == []
+            assert not running.done(), running.result()
+        finally:
+            stop.set()
+
+
+def test_javascript_engine_is_reported(new):
+    assert call(cloudant_node_info, new, host=HOST, gather=["javascript"])["javascript_engine"] == "spidermonkey 91"
