@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from threading import Event, Thread
 from typing import Any, ClassVar
@@ -19,6 +20,7 @@ from test_resume import frozen_swap, kill_at, kill_swap, swap, wait_for_workers
 from dbfleet_lab.couch import PORT, Couch
 from dbfleet_lab.couch_fixture import ADMIN
 from dbfleet_lab.couch_load import FAILED, Load
+from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "3.2.2", "3.3.1"
 NODES = ("db1", "db2", "db3")
@@ -416,14 +418,54 @@ def test_a_node_that_came_back_is_upgraded_again_with_what_was_set_since(three: 
 
 
 def test_failed_comparison_stays_failed_until_it_is_accepted(one: Cluster) -> None:
-    one.couch("db1").put("audited")
-    assert one.run().code == 0
-    one.couch("db1").put("audited", "_security", body={"members": {"names": ["newcomer"]}})
-    back = one.run(playbook="rollback", fleet_hosts="db1")
-    assert back.statuses() == {"db1": "rollback_unverified"}, back.text
-    assert f"rolled back to {OLD} and serves, but its data differs" in back.report["verdict"]
-    assert one.run(playbook="recover").statuses() == {"db1": "rollback_unverified"}
-    accepted = one.run(playbook="recover", fleet_accept=["security-changed"])
+    """The view needs a query server that the running process has, and the next one lacks."""
+    couch, ini = one.couch("db1"), "/opt/couchdb/etc/local.ini"
+    one.sh("db1", f"printf '[native_query_servers]\\nenable_erlang_query_server = true\\n' >> {ini}; systemctl restart couchdb")
+    wait_until("CouchDB responds", lambda: couch.up()["status"] == OK)
+    one.sh("db1", f"sed -i /enable_erlang_query_server/d {ini}")
+    couch.put("shop")
+    couch.put("shop", "_design", "app", body={"language": "erlang", "views": {"all": {"map": "fun(_) -> Emit(1, 1) end."}}})
+    run = one.run()
+    assert run.code != 0 and "shop/_design/app/_view/all fails" in run.nodes["db1"]["outcome"]["reason"]
+    assert one.versions() == [OLD] and one.up() == [OK]
+    assert run.statuses() == {"db1": "rollback_unverified"}
+    accepted = one.run(playbook="recover", fleet_accept=["views-changed"])
     assert accepted.code == 0, accepted.text
-    assert "the data differs, which was accepted" in accepted.report["verdict"]
+    assert accepted.nodes["db1"]["fingerprint"]["differences_accepted"]
     assert (one.up(), one.left_behind()) == ([OK], "")
+
+
+def test_limit_with_busy_applications_shows_no_secret(cluster: Start) -> None:
+    three, stop = cluster(), Event()
+    couch, before = three.couch("db2"), three.version("db2")
+    couch.put("shop")
+    couch.put("shop", "order")
+    couch.put("shop", "_design", "app", body={"views": {"all": {"map": "function (d) { emit(d._id, 1); }"}}})
+    three.set("db3", "couchdb", "maintenance_mode", "true")
+    blocked = three.run("--limit", "db1")
+    assert blocked.code != 0 and "in-maintenance" in blocked.text
+    three.set("db3", "couchdb", "maintenance_mode", "false")
+
+    def application() -> None:
+        for number in range(600):
+            with suppress(*FAILED):
+                couch.put("shop", "_security", body={"members": {"names": [str(number)]}})
+                couch.put(f"tenant{number}")
+                couch._call("DELETE", [f"tenant{number - 1}"], tolerate=[404])
+            if stop.wait(2):
+                break
+
+    thread = Thread(target=application)
+    thread.start()
+    try:
+        run = three.run("--limit", "db1", "-vvv", "--diff", cloudant_db_host="{{ ansible_host }}")
+    finally:
+        stop.set()
+        thread.join()
+    assert run.statuses() == {"db1": "done"}, run.report["verdict"]
+    assert (three.versions(), three.up()) == ([NEW, before, before], [OK] * 3)
+    verified = run.nodes["db1"]["fingerprint"]["after"]
+    assert verified["pairs"] > 0 and verified["views"] > 0
+    assert int(three.couch("db1").get("shop", "_security")["members"]["names"][0]) > 0
+    cookie = three.sh("db1", "sed -n 's/^-setcookie //p' /opt/couchdb/etc/vm.args")
+    assert [secret for secret in (ADMIN[1], "lab-stats-pw", "-pbkdf2-", cookie) if secret in run.text] == []

@@ -32,11 +32,14 @@
   vars:
     cloudant_db_baseline_state: compared
 
+# After a rollback, changed views are reported only once the node serves again.
 - name: Fail on differences from the baseline
   ansible.builtin.include_tasks: differences.yml
   vars:
     cloudant_db_differences: "{{ __cloudant_db_baseline | dbfleet.upgrade.cloudant_db('unaccepted', cloudant_db_node, fleet_accept) }}"
-  when: cloudant_db_differences | length > 0
+  when:
+    - cloudant_db_differences | length > 0
+    - cloudant_db_upgrading or cloudant_db_differences | rejectattr('id', 'eq', 'views-changed') | length > 0
 
 - name: Wait until the node has caught up
   ansible.builtin.include_tasks: "sync_{{ 'over_http' if cloudant_db_has_node_proxy else 'on_nodes' }}.yml"

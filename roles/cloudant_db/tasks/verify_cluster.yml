@@ -42,10 +42,11 @@
   vars:
     ansible_become: false
 
-- name: Fail on differences in _security
+- name: Fail on differences in views or _security
   ansible.builtin.include_tasks: differences.yml
   vars:
-    cloudant_db_differences: "{{ __cloudant_db_security | dbfleet.upgrade.cloudant_db('unaccepted', cloudant_db_node, fleet_accept) }}"
+    cloudant_db_differences: "{{ [__cloudant_db_baseline, __cloudant_db_security]
+      | map('dbfleet.upgrade.cloudant_db', 'unaccepted', cloudant_db_node, fleet_accept) | flatten }}"
   when: cloudant_db_differences | length > 0
 
 - name: Record the comparison
