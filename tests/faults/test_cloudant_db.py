@@ -420,11 +420,16 @@ def test_a_node_that_came_back_is_upgraded_again_with_what_was_set_since(three: 
 def test_failed_comparison_stays_failed_until_it_is_accepted(one: Cluster) -> None:
     """The view needs a query server that the running process has, and the next one lacks."""
     couch, ini = one.couch("db1"), "/opt/couchdb/etc/local.ini"
-    one.sh("db1", f"printf '[native_query_servers]\\nenable_erlang_query_server = true\\n' >> {ini}; systemctl restart couchdb")
+    one.sh(
+        "db1",
+        f"printf '[native_query_servers]\\nenable_erlang_query_server = true\\n' >> {ini}; systemctl restart couchdb",
+    )
     wait_until("CouchDB responds", lambda: couch.up()["status"] == OK)
     one.sh("db1", f"sed -i /enable_erlang_query_server/d {ini}")
     couch.put("shop")
-    couch.put("shop", "_design", "app", body={"language": "erlang", "views": {"all": {"map": "fun(_) -> Emit(1, 1) end."}}})
+    couch.put(
+        "shop", "_design", "app", body={"language": "erlang", "views": {"all": {"map": "fun(_) -> Emit(1, 1) end."}}}
+    )
     run = one.run()
     assert run.code != 0 and "shop/_design/app/_view/all fails" in run.nodes["db1"]["outcome"]["reason"]
     assert one.versions() == [OLD] and one.up() == [OK]
