@@ -7,11 +7,13 @@
 - name: Configure the next start in maintenance mode
   ansible.builtin.blockinfile:
     path: "{{ __cloudant_db_config.files[-1].path }}"
-    marker: "{{ cloudant_db_flag_marker }}"
+    marker: "{{ cloudant_db_flag_markers[item] }}"
+    insertbefore: "{{ 'BOF' if item == 'top' else omit }}"
     block: |
       [couchdb]
       maintenance_mode = true
     unsafe_writes: true
+  loop: [top, bottom]
   diff: false
 
 # Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie.
