@@ -11,7 +11,8 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, numbered
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 
 Facts = Mapping[str, Any]
 Finding = dict[str, str]
@@ -42,7 +43,7 @@ def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
     if len(own) != 1:
         known = ", ".join(sorted(server["name"] for server in servers)) or "no servers"
         return (
-            f"{where} shows {numbered(len(own), 'server')} of the node, among: {known}. Expected: one. What to do: set cloudant_db_server"
+            f"{where} shows {plural(len(own), 'server')} of the node, among: {known}. Expected: one. What to do: set cloudant_db_server"
             " to its name"
         )
     if own[0]["out" if state == "enabled" else "up"]:
@@ -102,7 +103,7 @@ def _busy(page: Facts, requests: int) -> Finding:
     return finding(
         "traffic",
         "error",
-        f"{page['item']['stats_url']} shows {numbered(requests, 'request')} from clients since the previous check",
+        f"{page['item']['stats_url']} shows {plural(requests, 'request')} from clients since the previous check",
         "take the applications off the cluster; Cloudant Local does not support upgrades of a cluster with traffic",
     )
 

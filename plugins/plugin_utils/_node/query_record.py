@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import numbered, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
 
 
 def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
@@ -28,7 +29,7 @@ def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[s
         "notes": [*result.get("notes", []), *(f"{one} is new" for one in result["additions"])],
     }
     if result["difference_count"]:
-        sentence = numbered(result["difference_count"], "difference")
+        sentence = plural(result["difference_count"], "difference")
         return {**record, "differences": record["differences"] or [sentence], "sentence": sentence}
     since = f" (new since then: {some(result['additions'])})" if result["additions"] else ""
     return {**record, "sentence": _sentence(record, result) + since}
@@ -36,7 +37,7 @@ def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[s
 
 def _sentence(record: Mapping[str, Any], result: Mapping[str, Any]) -> str:
     totals = record["before"]
-    databases = numbered(totals["databases"], "database")
+    databases = plural(totals["databases"], "database")
     if gaps(record):
         return f"only part of the data in {databases} was compared, and shows no difference"
     if record["level"] == "metadata":

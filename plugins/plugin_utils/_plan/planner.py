@@ -20,6 +20,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
@@ -483,7 +484,7 @@ def _verdict(planned: Sequence[PlannedNode], findings: Sequence[Finding], option
     last = max(node.wave for node in upgrades)
     left = sum(node.state in (LATER, REFUSED) for node in planned)
     rest = f"; {left} left for another run" if left else ""
-    return GO, f"{_count(len(upgrades), 'node')} {_fate(upgrades, options)} in {_count(last, 'wave')}{rest}."
+    return GO, f"{plural(len(upgrades), 'node')} {_fate(upgrades, options)} in {plural(last, 'wave')}{rest}."
 
 
 def _nobody(planned: Sequence[PlannedNode], stops: Sequence[Finding]) -> str:
@@ -512,7 +513,7 @@ def releases(nodes: Iterable[PlannedNode]) -> str:
     targets = Counter(node.to_version or "?" for node in nodes)
     if len(targets) == 1:
         return next(iter(targets))
-    return " and ".join(f"{version} ({_count(count, 'node')})" for version, count in targets.items())
+    return " and ".join(f"{version} ({plural(count, 'node')})" for version, count in targets.items())
 
 
 def names(found: Iterable[str]) -> str:
@@ -520,10 +521,6 @@ def names(found: Iterable[str]) -> str:
     unique = list(dict.fromkeys(found))
     more = f" and {len(unique) - _NAMES_SHOWN} more" if len(unique) > _NAMES_SHOWN else ""
     return ", ".join(unique[:_NAMES_SHOWN]) + more
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
 
 
 def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 from types import SimpleNamespace
@@ -64,14 +65,17 @@ def test_a_legacy_fingerprint_is_a_usable_baseline(release, tmp_path):
 
 
 def unpack_node(archive, directory, monkeypatch):
-    """Return the recorded fake node, with the paths in its state adapted to its new directory."""
+    """Return the recorded fake node, with the paths and owners in its state adapted to this test."""
     host = swaps.watched(swaps.Host(str(directory)), monkeypatch)
     subprocess.run(["tar", "--no-same-owner", "-xpf", archive, "-C", directory], check=True)
     recorded = json.loads(host.get("host.json"))
     origin = recorded.pop("folder")
     vars(host).update(recorded)
     for file in directory.glob("state/**/*.json"):
-        file.write_text(file.read_text().replace(origin, str(directory)))
+        text = file.read_text().replace(origin, str(directory))
+        for key, value in (("uid", os.getuid()), ("gid", os.getgid())):
+            text = re.sub(rf'"{key}": \d+', f'"{key}": {value}', text)
+        file.write_text(text)
     for copy in list(directory.glob(f"state/**{origin}")):
         os.renames(copy, str(copy).replace(origin, str(directory)))
     return host
