@@ -86,6 +86,11 @@ FAILED_VERIFY = [{"phase": "verify", "started": 1.0, "ended": 2.0, "status": "fa
         ({"outcome": {"status": "later"}}, "upgrade", ("later", True)),
         ({"outcome": {"status": "waiting"}}, "upgrade", ("waiting", True)),
         *(({"outcome": {"status": status}}, "upgrade", (status, False)) for status in BAD),
+        (
+            done(fingerprint={}, findings=[{"id": "verification-deferred", "severity": "warning"}]),
+            "upgrade",
+            ("waiting", True),
+        ),
         # What is reported, and contradicted.
         ({"outcome": {"status": "nothing"}}, "nothing", ("unknown", False)),
         ({"outcome": {"status": "nothing"}, "timeline": FAILED_VERIFY}, "nothing", ("failed", False)),
