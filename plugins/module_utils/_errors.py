@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The one exception of the collection, how its message lists names, and the one place where a module ends and masks its secrets."""
+"""The collection's exception, and the common exit of all modules, which masks secrets."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,12 +18,15 @@ except ImportError:  # Python 2.7 on the node has no typing
 MASK = "********"
 MESSAGE_KEY = re.compile(r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)")
 """Keys of a result below which sentences may quote a server or a program."""
+DATA_KEYS = ("metadata", "fingerprint", "security")
+"""Keys below which everything is data: a database called "logs" holds no messages."""
+IDENTIFIER = re.compile(r"[\w.@:/$()+-]*\Z", re.UNICODE)
 SHORT_SECRET = 8
 """Shorter secrets are masked as whole words only: "********istrator" would give the password away."""
 
 
 class FleetError(Exception):
-    """Something a person has to know: what was found, what was expected, what to do.
+    """An error for the user: what was found, what was expected, what to do.
 
     found, expected and remedy are sentences without a final full stop; facts are returned by the module beside the message
     (for example reason='credentials'), so that a caller can decide without reading prose.
@@ -42,7 +45,7 @@ class FleetError(Exception):
 
 def some(names, most=10):
     # type: (List[str], int) -> str
-    """Names as a message has them: the first ones, and how many more there are."""
+    """Join the first names for a message, and count the rest."""
     # The table of paths is read without Ansible too (make real).
     from ansible.module_utils.common.text.converters import to_native
 
@@ -70,13 +73,13 @@ def without_secrets(result, params, secrets):
 
     Ansible replaces a secret wherever it occurs, so the password "admin" or "1" corrupts user names, counts and versions. Here it
     is masked where it can appear as a secret: in the invocation, in messages, as the password of a URL, and in all text of a
-    failure but its reason.
+    failure except names, paths and addresses.
     """
     from ansible.module_utils.common.parameters import remove_values
 
     masker = _Masker(secrets)
     failed = bool(result.get("failed"))
-    masked = {key: masker.mask(value, key, False, failed and key != "reason") for key, value in result.items()}
+    masked = {key: masker.mask(value, key, False, failed) for key, value in result.items()}
     return dict(masked, invocation={"module_args": remove_values(params, secrets)})
 
 
@@ -90,21 +93,37 @@ class _Masker(object):
         self._to_text = to_text
         self._secrets = sorted((to_text(secret) for secret in secrets if secret), key=len, reverse=True)
 
-    def mask(self, value, key, in_message, always):
+    def mask(self, value, key, in_message, failed):
         # type: (Any, Any, bool, bool) -> Any
         if isinstance(value, (int, float)) or value is None or not self._secrets:
             return value
         in_message = in_message or bool(MESSAGE_KEY.search(self._to_text(key)))
         if isinstance(value, dict):
-            return {name: self.mask(item, name, in_message, always) for name, item in value.items()}
+            return {name: self.mask(item, _child_key(key, name), in_message, failed) for name, item in value.items()}
         if isinstance(value, (list, tuple, set)):
-            return [self.mask(item, "", in_message, always) for item in value]
+            return [self.mask(item, key if key in DATA_KEYS else "", in_message, failed) for item in value]
         text = masked = self._to_text(value)
-        is_message = always or (in_message and " " in text) or ". Expected: " in text or ". What to do: " in text
+        if IDENTIFIER.match(text):
+            is_message = failed and in_message and key != "reason"
+        else:
+            is_message = failed or in_message or ". Expected: " in text or ". What to do: " in text
         for secret in self._secrets:
             if secret in masked:
-                masked = _mask_word(masked, secret) if is_message else masked.replace(":" + secret + "@", ":" + MASK + "@")
+                masked = _mask_word(masked, secret) if is_message else _mask_url(masked, secret)
         return value if masked == text else masked
+
+
+def _child_key(parent, name):
+    # type: (Any, Any) -> Any
+    """Return the key that classifies a dictionary's entry. The keys of "databases" are names, but their values may hold messages."""
+    if parent == "databases":
+        return ""
+    return parent if parent in DATA_KEYS else name
+
+
+def _mask_url(text, secret):
+    # type: (str, str) -> str
+    return re.sub(r"(//[^/\s:]*:)" + re.escape(secret) + "@", r"\1" + MASK + "@", text)
 
 
 def _mask_word(text, secret):

@@ -38,6 +38,19 @@ def test_a_password_does_not_alter_facts(password):
     assert {key: result[key] for key in facts} == facts
 
 
+@pytest.mark.parametrize("password", ["admin", "couchdb", "access_log", "1234"])
+def test_names_survive_a_failure_and_data_is_never_a_message(password):
+    names = {"nodes": ["couchdb@db1", "n1:couchdb@db1", "db:1234"], "user": "admin", "path": "/opt/couchdb/access_log", "count": 1234}
+    query = "SELECT admin + 1234 INTO couchdb FROM access_log"
+    data = {"metadata": {"queries": {"access_log": [query]}}, "databases": {"access_log": {"query": query}}}
+    for result in (dict(names, failed=True), dict(names, **data)):
+        masked = without_secrets(result, {"password": password}, {password})
+        assert password not in json.dumps(masked.pop("invocation"))
+        assert masked == result
+    nested = without_secrets({"databases": {"a": {"error": "bad " + password}}}, {}, {password})
+    assert nested["databases"] == {"a": {"error": "bad ********"}}
+
+
 def test_a_failure_prints_no_password():
     output = output_of(password="hunter2")
     assert "hunter2" not in output
@@ -53,7 +66,7 @@ def test_a_failure_prints_no_password():
         (u"long s\xe9cret", {"nodes": [{"error": u"xlong s\xe9cretx"}]}, {"nodes": [{"error": "x********x"}]}),
         ("pw", {"any": ["Refused pw. What to do: x"]}, {"any": ["Refused ********. What to do: x"]}),
         ("admin", {"urls": ["http://admin:admin@db"]}, {"urls": ["http://admin:********@db"]}),
-        ("server", {"failed": True, "reason": "server", "sent": "server"}, {"failed": True, "reason": "server", "sent": "********"}),
+        ("server", {"failed": True, "reason": "server", "stderr": "server"}, {"failed": True, "reason": "server", "stderr": "********"}),
     ],
 )
 def test_where_secrets_are_masked(secret, result, expected):

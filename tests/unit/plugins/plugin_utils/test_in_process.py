@@ -59,7 +59,9 @@ def test_a_module_gets_its_arguments_as_ansible_gives_them() -> None:
 
 def test_a_failure_brings_its_facts_and_no_secret_comes_back() -> None:
     def refuse(params: Answer, _check: bool) -> Answer:
-        raise FleetError(f"The server refused {params['password']}", reason="credentials", sent=[params["password"]])
+        raise FleetError(
+            f"The server refused {params['password']}", reason="credentials", sent=["p=" + params["password"]]
+        )
 
     shown = _in_process.execute(module(refuse), {"password": "hunter2"}, False)
     assert shown["failed"]
