@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of the migration: call the module until the end, show how far it is, and bear a lost connection meanwhile."""
+"""Polls the migration until it ends, displays its progress, and reconnects if the connection is lost."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class ActionModule(FollowingAction):
         _validation, options = self.validate_argument_spec(argument_spec=OPTIONS)
 
         def ask(limit: float, start: bool) -> Answer:
-            # What the user wrote, and not options: the paths in these are the controller's.
+            # Pass the raw arguments: validation expanded the paths for the controller.
             asked = dict(self._task.args, limit=limit, start=start)
             answer: Answer = self._execute_module(module_name=MODULE, module_args=asked, task_vars=task_vars)
             return answer
@@ -58,13 +58,12 @@ class ActionModule(FollowingAction):
 
 
 class Follower(Connected):
-    """Asks until the migration is over or the limit is; ask is told how long to wait, and whether to start it where none runs.
+    """Polls until the migration ends, the limit is reached, or ansible-playbook is killed.
 
-    It is started by the first call alone: one that ended early, or with the server, is not begun again behind the user's back.
-    A worker outlives an ansible-playbook that is killed, and asks no more once driven() is false.
+    Only the first call may start the migration, so that an interrupted one is reported instead of restarted.
     """
 
-    goes_on = "a migration that has begun goes on in the server"
+    goes_on = "a started migration continues on the server"
 
     def __init__(
         self,
@@ -87,7 +86,7 @@ class Follower(Connected):
         self.shown = -1
 
     def follow(self) -> Answer:
-        """Return the module's last answer, with times, speed and change of the whole."""
+        """Return the module's last result, with the totals of all calls."""
         broken = 0
         while True:
             asked = self.clock()
@@ -99,14 +98,14 @@ class Follower(Connected):
             goes_on = answer.get("reason") == "limit" or 0 < broken < BROKEN_LIMIT
             if not goes_on or self._left() <= 0:
                 return answer
-            # An answer before its time means that something is wrong; it is not asked for without pause.
+            # Avoid a busy loop if the module returns early.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - asked)))
 
     def _left(self) -> float:
         return self.begun + self.limit - self.clock()
 
     def _whole(self, answer: Answer) -> Answer:
-        """The answer as if one call had waited all the time."""
+        """Return the result as if a single call had waited."""
         self.first = first = self.first or answer
         seconds = self.clock() - self.begun
         progress = overall(first["progress"], answer["progress"], seconds)
@@ -132,13 +131,13 @@ class Follower(Connected):
 
 
 def overall(first: Answer, last: Answer, seconds: float) -> Answer:
-    """Return the last progress with the speed since the beginning of the first, so many seconds ago."""
+    """Return the last progress with the average speed since the first."""
     before = first["bytes_before"]
     return dict(last, bytes_before=before, **speed(before, last["bytes_done"], last["bytes_total"], seconds))
 
 
 def words(progress: Answer) -> str:
-    """Return what people see: shards, bytes, speed and time left."""
+    """Format shards, bytes, speed and time left."""
     unit = scale(progress["bytes_total"])
     done, total = (amount(progress[name], unit) for name in ("bytes_done", "bytes_total"))
     parts = [f"{progress['shards_done']}/{progress['shards_total']} shards", f"{done} of {total} {UNITS[unit]}"]
@@ -152,10 +151,10 @@ def words(progress: Answer) -> str:
 
 
 def scale(size: int) -> int:
-    """Return the place in UNITS of the unit in which a size is a small number of at least 1."""
+    """Return the index of the largest unit in which a size is at least 1."""
     return max(power for power in range(len(UNITS)) if power == 0 or size >= 1024**power)
 
 
 def amount(size: int, unit: int) -> str:
-    """Return a size as a number of a unit: 4.0, and 400 of bytes, which are whole."""
+    """Format a size in a unit, with one decimal except for bytes."""
     return f"{size / 1024**unit:.1f}" if unit else str(size)

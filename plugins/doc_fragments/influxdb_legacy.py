@@ -15,11 +15,11 @@ options:
     type: str
     default: localhost
   port:
-    description: Port of the HTTP API; C(8084) as a rule where it speaks HTTPS.
+    description: Port of the HTTP API; usually C(8084) for HTTPS.
     type: int
     default: 8086
   ssl:
-    description: Whether the server speaks HTTPS.
+    description: Whether to use HTTPS.
     type: bool
     default: false
   validate_certs:
@@ -37,28 +37,27 @@ options:
   password:
     description:
       - Password of O(username).
-      - It is sent in a header. Only where user or password has a colon, which these releases cannot read there, both are a part of the URL;
-        that is never shown, and the server does not write it to its log.
+      - It is sent in a header, or in the URL if the user name or password contains a colon. That URL is neither displayed nor logged.
     type: str
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of an answer. A request is made once and not tried again.
+    description: Connect and read timeout in seconds. Requests are not retried.
     type: int
     default: 30
 notes:
-  - Needs nothing but Python on the host on which it runs, from 2.7 on.
+  - Needs only Python 2.7 or later.
   - Proxies and C(.netrc) named by the environment are not used.
 """
 
     STORAGE = r"""
 options:
   data_dir:
-    description: Folder of the server with C(db) and C(raft) in it, on the host on which the module runs.
+    description: The directory that contains C(db) and C(raft), on the host where the module runs.
     type: path
     default: /opt/influxdb/shared/data
   log_file:
     description:
       - The log of the server (C([logging]) C(file)), which has to be written with C(level = "info").
-      - Where a migration may run, the logs that 0.8 put away at midnight (C(log.txt.001)) are read as well.
+      - If a migration may be running, rotated logs such as C(log.txt.001) are read too.
     type: path
     default: /opt/influxdb/shared/log.txt
 """

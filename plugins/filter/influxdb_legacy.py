@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role influxdb_legacy to its own functions."""
+"""Exposes the functions of the role influxdb_legacy as a filter."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ DOCUMENTATION = r"""
 name: influxdb_legacy
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a node of InfluxDB 0.7 or 0.8
+short_description: Process the facts of an InfluxDB 0.7 or 0.8 node
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_legacy) to what the modules saw of a
-    node and its cluster.
+  - Applies one of the pure functions of C(plugin_utils/_influxdb_legacy) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_legacy#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -26,7 +25,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: See which hosts are in the same cluster
+- name: List the hosts of the same cluster
   ansible.builtin.debug:
     msg: "{{ inventory_hostname | dbfleet.upgrade.influxdb_legacy('cluster_of', hostvars, groups['all']) }}"
 """
@@ -40,25 +39,21 @@ _value:
 FUNCTIONS = {
     "_deprecated": ("behind", "turn"),
     "_influxdb_legacy.node": (
-        "absent",
         "address",
         "asked",
         "cluster_of",
-        "compared",
-        "is_proved",
         "kept",
         "kept_paths",
         "looked_at",
-        "lost_on_the_way_back",
-        "not_all_migrated",
-        "preflight",
         "quiet_config",
         "ready",
         "summary",
         "swap_due",
         "timed",
-        "valid_proofs",
     ),
+    "_influxdb_legacy.preflight": ("preflight",),
+    "_influxdb_legacy.rollback": ("absent", "lost_on_the_way_back"),
+    "_influxdb_legacy.verification": ("compared", "is_proved", "not_all_migrated", "valid_proofs"),
     "_node.changes": (
         "downtime",
         "read_note",

@@ -9,29 +9,29 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_legacy_fingerprint
-short_description: Record what the data of an InfluxDB 0.7 or 0.8 server looks like, and compare it later
+short_description: Record a fingerprint of InfluxDB 0.7 or 0.8 data, or compare with one
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Records databases, users, cluster administrators and continuous queries, and counts the values of each column of each series in
-    buckets of time. With O(baseline), counts exactly the same again and says what is missing.
+  - Records databases, users, cluster administrators and continuous queries, and counts each column's values by time bucket. With
+    O(baseline), reports what is missing.
   - Meant to be taken from 0.7 before the upgrade, and compared on 0.8 after the migration, which keeps points, their times and their
     sequence numbers.
   - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
   - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Values that are null are not counted, as the server cannot count rows. A lost row is a lost value of each column that it had.
-  - What 0.8 has not migrated, it does not know. That is a loss here, and no failure. Whatever else the server does not answer is a failure.
+  - Unmigrated data is reported as a loss. Any other query error fails the module.
   - The module does not fail where it finds differences; it returns them, and the play decides.
   - Passwords, the numeric type of equal numbers, and the permissions of users are not compared.
-  - See M(dbfleet.upgrade.influxdb_fingerprint) for releases from 0.10 on.
+  - Use M(dbfleet.upgrade.influxdb_fingerprint) for 0.10 and later.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
   diff_mode:
     support: none
     description: Changes nothing.
@@ -46,8 +46,8 @@ options:
     default: points
   bucket:
     description:
-      - Length of a bucket of time, C(1h) or more, as a number with one of the units s, m, h, d, w, y. The shorter, the more questions.
-      - Where shards are of this length, as those of 0.7 are by default, each is asked once for each column.
+      - Length of a time bucket, at least C(1h), with one of the units s, m, h, d, w, y. Shorter buckets need more queries.
+      - If it equals the shard duration, as by default on 0.7, each shard is queried once per column.
       - With O(baseline), its buckets are used.
     type: str
     default: 7d
@@ -78,7 +78,7 @@ options:
   since:
     description:
       - Count only times from this one on, RFC3339. Empty for no limit; times before 1970 are counted then, too.
-      - Taken before a way back, with the time at which the new release began to serve, it shows which writes are lost by that.
+      - Set it to the time of the upgrade to count the writes that a rollback would lose.
       - With O(baseline), its time is used.
     type: str
     default: ""
@@ -93,14 +93,13 @@ seealso:
   - module: dbfleet.upgrade.influxdb_migrate_data
   - module: dbfleet.upgrade.influxdb_legacy_info
 notes:
-  - Counts what the server answers, and so, in a cluster, what all its servers hold.
+  - In a cluster, the counts cover all servers.
   - Each bucket also includes the microsecond before its start, so a point at that time is counted twice.
-  - Columns with a dot, a quote or a backslash in their names cannot be asked for. Their values are counted by reading all rows of their
-    series, those of one bucket at a time.
-  - Columns are found by a row of each shard. One that only other shards of the same time have, where O(baseline) was taken from
-    series that are split or in several servers, is not counted.
-  - A database with a slash in its name cannot be asked for anything; the module fails with the reason V(name).
-  - Counting holds up the server as any large query does. If one question takes longer than O(timeout), raise that.
+  - Columns with a dot, quote or backslash in their names cannot be queried. They are counted by reading their series.
+  - Columns are discovered from one row per shard interval. With split or distributed series, a column that exists only in another shard
+    of that interval is not counted.
+  - A database with a slash in its name cannot be queried, and fails with the reason V(name).
+  - Counting loads the server like any large query. Raise O(timeout) if a query takes longer.
 """
 
 EXAMPLES = r"""
@@ -118,7 +117,7 @@ EXAMPLES = r"""
   register: influxdb_after
   failed_when: influxdb_after.difference_count | default(1) > 0
 
-- name: See which writes a way back would lose
+- name: Count the writes that a rollback would lose
   dbfleet.upgrade.influxdb_legacy_fingerprint:
     username: root
     password: "{{ influxdb_root_password }}"
@@ -129,13 +128,13 @@ EXAMPLES = r"""
 RETURN = r"""
 fingerprint:
   description:
-    - What was found, to be kept as JSON and given back as O(baseline).
-    - The comparison needs C(content) alone. All else is for people.
+    - The fingerprint, to be stored as JSON and passed as O(baseline).
+    - Only C(content) is compared; the other keys are informational.
   returned: success
   type: dict
   contains:
     schema:
-      description: Version of this form.
+      description: Version of the format.
       type: int
       sample: 1
     level:
@@ -176,7 +175,7 @@ fingerprint:
           covered (those counted).
       type: dict
     digest:
-      description: SHA-256 of what is in content. Equal digests are equal data; different ones may be so only by new data.
+      description: SHA-256 of the content. New data also changes it.
       type: str
     content:
       description:
@@ -199,7 +198,7 @@ difference_count:
   returned: success
   type: int
 additions:
-  description: Databases, users and the like that there were not before. People go on working; these are no differences.
+  description: Databases, users and other objects that are new since the baseline. They are not differences.
   returned: success
   type: list
   elements: str
@@ -232,8 +231,7 @@ seconds:
   type: float
 reason:
   description:
-    - Why the server could not be asked (V(credentials), V(tls), V(unreachable), V(release), V(name) or V(server)), or V(duration) for a
-      wrong O(bucket).
+    - V(credentials), V(tls), V(unreachable), V(release), V(name) or V(server) for a failed query; V(duration) for an invalid O(bucket).
   returned: failure
   type: str
 """

@@ -14,23 +14,23 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks a server of release 0.7 or 0.8 over HTTP, and looks into its folders. Only reads.
-  - See M(dbfleet.upgrade.influxdb_info) for releases from 0.10 on.
+  - Queries the HTTP API of InfluxDB 0.7 or 0.8, and inspects its data directory.
+  - Use M(dbfleet.upgrade.influxdb_info) for 0.10 and later.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
   diff_mode:
     support: none
     description: Changes nothing.
 options:
   gather:
     description:
-      - What to ask for. The version is always returned, and needs no credentials.
-      - V(metadata) and V(shards) need a cluster administrator's; V(storage) needs none, and the right to read the folders of the server.
+      - The facts to gather. The version is always returned, and needs no credentials.
+      - V(metadata) and V(shards) need a cluster administrator. V(storage) needs read access to the data directory.
     type: list
     elements: str
     choices: [metadata, shards, storage]
@@ -41,12 +41,12 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: See which release answers
+- name: Query the version
   dbfleet.upgrade.influxdb_legacy_info:
     gather: []
   register: influxdb_seen
 
-- name: Read all there is
+- name: Gather all facts
   dbfleet.upgrade.influxdb_legacy_info:
     username: root
     password: "{{ influxdb_root_password }}"
@@ -56,12 +56,12 @@ EXAMPLES = r"""
 
 RETURN = r"""
 version:
-  description: Release, from the header of C(/ping).
+  description: Version, from the C(/ping) header.
   returned: success
   type: str
   sample: 0.8.3
 version_tuple:
-  description: The release as a list of three numbers, for comparisons.
+  description: The version as three numbers.
   returned: success
   type: list
   elements: int
@@ -102,7 +102,7 @@ shards:
       description: Number of the shard.
       type: int
     database:
-      description: Its database; null with 0.7, whose shards hold those of all.
+      description: Its database; null on 0.7, where all databases share the shards.
       type: str
     space:
       description: Its shard space; with 0.7 V(short_term) or V(long_term).
@@ -118,12 +118,12 @@ shards:
       type: list
       elements: int
 storage:
-  description: What lies in the folders.
+  description: Contents of the data directory.
   returned: when O(gather) has V(storage)
   type: dict
   contains:
     raft:
-      description: Whether there is anything in the folder C(raft), without which the server knows no database.
+      description: Whether the C(raft) directory has any content. Without it, the server has no databases.
       type: bool
     old_shards:
       description: The shards of 0.7, by number.
@@ -131,17 +131,17 @@ storage:
       elements: dict
       contains:
         id:
-          description: Name of its folder.
+          description: Name of its directory.
           type: str
           sample: "00001"
         path:
-          description: Its folder.
+          description: Its directory.
           type: str
         bytes:
           description: Size of all its files.
           type: int
         marked:
-          description: Whether 0.8 has marked it as migrated. That alone is no proof, see M(dbfleet.upgrade.influxdb_migrate_data).
+          description: Whether 0.8 marked it as migrated. See M(dbfleet.upgrade.influxdb_migrate_data) for why that is not enough.
           type: bool
     new_shards:
       description: The shards of 0.8, by number. The server makes an empty one with the number of every old one.
@@ -149,10 +149,10 @@ storage:
       elements: dict
       contains:
         id:
-          description: Name of its folder.
+          description: Name of its directory.
           type: str
         path:
-          description: Its folder.
+          description: Its directory.
           type: str
         bytes:
           description: Size of all its files.
@@ -162,12 +162,12 @@ storage:
           type: str
     migrating:
       description:
-        - Whether the migration runs, as far as O(log_file) and the markers tell; null without such a log.
-        - The API does not tell without starting a migration.
+        - Whether a migration is running, according to O(log_file) and the markers; null without a log.
+        - The API cannot report this without starting a migration.
       type: bool
 reason:
   description:
-    - Why the server could not be asked. V(release), it is not of 0.7 or 0.8; V(credentials), V(tls), V(unreachable) or V(server).
+    - V(release) if the server is not 0.7 or 0.8; otherwise V(credentials), V(tls), V(unreachable) or V(server).
   returned: failure
   type: str
 """

@@ -9,53 +9,50 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_migrate_data
-short_description: Have InfluxDB 0.8 migrate the data of 0.7, and prove that it did
+short_description: Migrate InfluxDB 0.7 data on a 0.8 server, and verify the migration
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Starts the migration of one node, or joins the one that runs, and waits for its end. Every node of a cluster migrates its own shards.
-  - The server goes on to take writes and questions meanwhile.
-  - That the server marks a shard is no proof. It does so even where it could not read or write series, and where it found no raft folder
-    and so no database.
-  - So the module ends well only if every old shard is marked, the log shows for each of them that it came through a database and has no
-    error, and the server says that no migration runs.
-  - Where all that is so already, nothing is changed. After an interruption, by whatever, run it again; shards that are marked are passed
-    over, and the one that was being migrated is migrated anew, which makes no duplicates.
-  - The controller asks again every 20 seconds at the latest, and shows how far it is, in a line for every change. A lost connection is
-    tried again for O(reconnect_timeout); the migration goes on meanwhile.
+  - Starts or joins the migration of one node, and waits until it ends. Each cluster member migrates its own shards.
+  - The server keeps accepting writes and queries.
+  - The server marks a shard as migrated even if series failed or the raft directory is missing.
+  - The module therefore succeeds only if every old shard is marked, the log shows a migrated database and no error for each, and the
+    server is idle.
+  - After an interruption, run it again. Marked shards are skipped, and repeating the current shard creates no duplicates.
+  - The controller polls at least every 20 seconds and displays the progress. The migration continues during a disconnect.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
 attributes:
   check_mode:
     support: full
-    description: Says whether there is anything to migrate, and refuses what would be refused. Starts nothing.
+    description: Runs the checks and reports whether shards need migrating.
   diff_mode:
     support: none
     description: The data is the same before and after.
 options:
   pause:
     description:
-      - How long the server rests after every 10,000 points, in durations of Go, C(0s) for not at all.
+      - The server's pause after every 10,000 points, as a Go duration. C(0s) disables it.
       - The units are ns, us, ms, s, m and h. The C(u) of the vendor's page, which the server refuses, is sent as C(us).
       - Has no effect on a migration that runs already.
     type: str
     default: 100ms
   start:
     description:
-      - Whether to start the migration where none runs.
-      - With V(false), the module waits for the one that runs, by O(log_file), and fails with the reason V(interrupted) if there is none.
+      - Whether to start the migration if none is running.
+      - With V(false), waits for the migration that O(log_file) shows, or fails with the reason V(interrupted).
     type: bool
     default: true
   limit:
     description:
-      - Seconds to wait for the end. After that the module fails with the reason V(limit), and the migration goes on; run again to join it.
-      - With V(0) it is started, or joined, and looked at once.
+      - Seconds to wait before failing with the reason V(limit). The migration continues; run again to join it.
+      - V(0) starts or joins the migration and polls once.
     type: float
     default: 3600
   interval:
-    description: Seconds between two looks.
+    description: Seconds between polls.
     type: float
     default: 1.0
   databases:
@@ -66,7 +63,7 @@ options:
     elements: str
     default: []
   reconnect_timeout:
-    description: Seconds that the controller tries to reach the node again after a lost connection, before it counts as unreachable.
+    description: Seconds to keep reconnecting after a lost connection.
     type: int
     default: 300
 seealso:
@@ -74,10 +71,9 @@ seealso:
     description: Create the shard spaces first.
   - module: dbfleet.upgrade.influxdb_legacy_info
 notes:
-  - The old data stays where it is, with the marker in each shard. The server opens it, so that its files change, and not what they hold.
-  - To ask whether a migration runs is to start one. With all shards marked it passes over them at once, with a line for each in the log.
-  - At midnight the server puts its log away, as O(log_file) with C(.001) or the next free number. These files are read too, from a day
-    before the first marker on.
+  - The old shards stay in place. The server opens them, which changes their files but not their data.
+  - Querying the status starts a migration, which logs one line for each marked shard that it skips.
+  - Rotated logs (O(log_file) with C(.001) and so on) are read too, from a day before the first marker.
 """
 
 EXAMPLES = r"""
@@ -95,13 +91,13 @@ RETURN = r"""
 started:
   description:
     - Whether the migration was started; false where one ran already, null where there was nothing to do and in check mode.
-    - That is what the first answer says, so that it may be false where a connection was lost before.
+    - It may also be false if the connection was lost during the first call.
   returned: success
   type: bool
 progress:
   description:
-    - How far the migration is. On failure too.
-    - The log does not tell how many points there are, so that bytes of the old shards are counted.
+    - Progress of the migration, also returned on failure.
+    - It is measured in bytes of old shards, because the log has no point counts.
   returned: success
   type: dict
   contains:
@@ -121,7 +117,7 @@ progress:
       description: Size of those that are marked.
       type: int
     bytes_per_second:
-      description: What was migrated in each second since the module began, 0 until a shard is done.
+      description: Average speed since the module started; 0 until a shard is done.
       type: int
     seconds_left:
       description: At this speed; null until a shard is done.
@@ -139,7 +135,7 @@ progress:
     seconds_left: 64
     shard: "00003"
 seconds:
-  description: From the beginning to the end. Not a part of the state.
+  description: Elapsed time.
   returned: success
   type: float
 lines:
@@ -154,12 +150,12 @@ unmarked:
   elements: str
 reason:
   description:
-    - V(release), it is not 0.8.0 to 0.8.3; V(raft-missing), the server knows no database or not all of O(databases), or knew none when it
-      marked shards; V(log-missing), the log lacks the migration of marked shards, or is not there; V(pause), O(pause) is no duration.
-    - V(not-started), the log shows no migration though the server took the request; V(interrupted), the server was started again
-      meanwhile, or none runs with O(start=false); V(limit), it is not over yet.
-    - V(unmarked), the migration ended and left shards out; V(log-errors), it went through, with errors.
-    - V(credentials), V(tls), V(unreachable) or V(server), the server could not be asked.
+    - V(release), not 0.8.0 to 0.8.3; V(raft-missing), databases are missing, or were when shards were marked; V(log-missing), the log
+      does not cover the marked shards; V(pause), invalid O(pause).
+    - V(not-started), the request was accepted but the log shows no migration; V(interrupted), the server restarted, or no migration is
+      running with O(start=false); V(limit), timed out.
+    - V(unmarked), the migration skipped shards; V(log-errors), it finished with errors.
+    - V(credentials), V(tls), V(unreachable) or V(server), a request failed.
   returned: failure
   type: str
 """

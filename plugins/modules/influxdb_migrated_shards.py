@@ -14,24 +14,22 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - InfluxDB 0.8 leaves the shards of 0.7 where they are, beside its own, with a file C(MIGRATED) in each. This module tells what they take,
-    and removes them on request. Asks nothing of the server, which may run.
-  - There is no way back from that but the backup.
-  - A marker is no proof that the data was migrated. Compare it first, with M(dbfleet.upgrade.influxdb_legacy_fingerprint); this module does
-    not.
-  - What it sees is that all shards are marked, the raft folder is not empty, no migration runs, the log has no errors of them as far as it
-    goes back, and new shards hold data. Where one of these is not so, nothing at all is removed.
-  - Each folder is moved to C(db/shard_db.migrated) first, by one rename, and removed there. Whatever interrupts that, the server never sees
-    a shard that is half removed. What was left there is removed by the next run.
+  - Reports or removes the 0.7 shards that InfluxDB 0.8 leaves behind with a C(MIGRATED) file. The server may be running.
+  - Only a backup can restore removed shards.
+  - A marker does not guarantee that the data was migrated. Compare it first with M(dbfleet.upgrade.influxdb_legacy_fingerprint).
+  - Nothing is removed unless all shards are marked, the raft directory is not empty, no migration is running, the available log has no
+    errors for them, and new shards hold data.
+  - Each shard is first renamed into C(db/shard_db.migrated), so the server never sees a half-removed one. The next run removes any
+    leftovers.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy.storage
 attributes:
   check_mode:
     support: full
-    description: Says what would be removed, and refuses what would be refused. Removes nothing.
+    description: Runs the checks and reports what would be removed.
   diff_mode:
     support: none
-    description: RV(shards) and RV(bytes) tell the difference.
+    description: See RV(shards) and RV(bytes).
   platform:
     support: full
     platforms: posix
@@ -39,24 +37,22 @@ attributes:
 options:
   state:
     description:
-      - V(present) looks only, and says in RV(refusal) why they could not be removed.
+      - V(present) only reports the shards, and in RV(refusal) what prevents their removal.
       - V(absent) removes them.
     type: str
     choices: [absent, present]
     default: present
 notes:
-  - C(db/shard_db) may be a link; its folders are then moved beside what it points to. A shard that is a link, or a file system of its own,
-    is not removed, nor are the others then.
-  - On a node of a cluster it may happen that all of its data went to other nodes. This is refused too (V(not-migrated)), as it looks like
-    data that is lost.
+  - C(db/shard_db) may be a symlink. If a shard is a symlink or a mount point, nothing is removed.
+  - If all data of a cluster member moved to other nodes, removal is refused (V(not-migrated)), because that looks like data loss.
 seealso:
   - module: dbfleet.upgrade.influxdb_migrate_data
   - module: dbfleet.upgrade.influxdb_legacy_fingerprint
-    description: Prove first that the data is the same.
+    description: Verify the data first.
 """
 
 EXAMPLES = r"""
-- name: See how much room the shards of 0.7 take
+- name: Measure the disk usage of the 0.7 shards
   dbfleet.upgrade.influxdb_migrated_shards:
   become: true
   register: influxdb_old
@@ -78,14 +74,14 @@ shards:
   elements: dict
   contains:
     id:
-      description: Name of its folder.
+      description: Name of its directory.
       type: str
       sample: "00001"
     bytes:
       description: Size of all its files, before it was removed.
       type: int
 bytes:
-  description: What these shards take, which their removal frees or has freed.
+  description: Total size of these shards.
   returned: success
   type: int
   sample: 8388608
@@ -98,7 +94,7 @@ removed:
   elements: str
   sample: ["00001", "00002"]
 refusal:
-  description: Why nothing could be removed, with what to do; null where all can be.
+  description: What prevents the removal, and the remedy; null if nothing does.
   returned: with O(state=present)
   type: str
 unmarked:
@@ -108,12 +104,12 @@ unmarked:
   elements: str
 reason:
   description:
-    - V(raft-missing), there is nothing in the folder C(raft); V(migrating), a migration runs, as far as O(log_file) and the markers tell;
-      V(unmarked), shards are not migrated, or there are folders that are no shards.
+    - V(raft-missing), C(raft) is empty; V(migrating), a migration is running; V(unmarked), there are unmigrated shards or other
+      directories.
     - V(not-migrated), the log has errors of shards that are marked, or no new shard holds data though old ones do.
-    - V(place), a folder is a link or a file system of its own.
+    - V(place), a directory is a symlink or a mount point.
     - V(not-removed), the removal failed. It can be run again.
-    - With O(state=present), which does not fail for it, null where there is none.
+    - With O(state=present), the reason for RV(refusal), or null.
   returned: failure, and with O(state=present)
   type: str
 """

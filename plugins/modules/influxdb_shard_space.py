@@ -14,26 +14,25 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - A shard space says for how long the series whose names match a regular expression are kept, and in shards of what duration.
+  - A shard space sets the retention and shard duration of the series that match a regular expression.
   - The space that was created last is evaluated first. So create the least specific one (C(/.*/)) first.
   - Create the spaces before the data of 0.7 is migrated. Points go to the space that matches at that moment; where none does, the server
     creates a space C(default) for everything, which comes before all others.
-  - What would be taken and done otherwise is refused before anything is sent, and the effect of a change is read back.
-  - Many databases cost little more time than one, as the server is asked once for all of them.
+  - Values that the server would misread are rejected before any request. Changes are read back.
+  - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
 attributes:
   check_mode:
     support: full
-    description: Reads and compares, and refuses what would be refused.
+    description: Runs the checks and reports the changes.
   diff_mode:
     support: full
     description: The space before and after.
 options:
   state:
     description:
-      - V(present) creates the space, or changes those of its values that are given and differ. Needs 0.8.2 for a change, which does not
-        touch the order.
+      - V(present) creates the space or updates the given values. An update needs 0.8.2 and keeps the order.
       - V(absent) removes it. B(That destroys its shards), see O(force).
     type: str
     choices: [present, absent]
@@ -61,13 +60,13 @@ options:
     aliases: [retentionPolicy]
   shard_duration:
     description:
-      - The time that one shard spans, with the same units. A change counts for new shards.
+      - The time span of one shard, in the same units. A change applies to new shards.
       - V(7d) for a new space if not given.
     type: str
     aliases: [shardDuration]
   replication_factor:
     description:
-      - Number of servers that hold each shard. A change counts for new shards.
+      - Number of replicas of each shard. A change applies to new shards.
       - V(1) for a new space if not given.
     type: int
     aliases: [replicationFactor]
@@ -84,7 +83,7 @@ seealso:
   - module: dbfleet.upgrade.influxdb_shard_space_info
   - module: dbfleet.upgrade.influxdb_migrate_data
 notes:
-  - A removal is never sent for a name that the server does not show, as 0.8 falls over it, and again with every start.
+  - Removing a space that does not exist crashes 0.8, also at every later start, so the module never sends that request.
 """
 
 EXAMPLES = r"""
@@ -102,7 +101,7 @@ EXAMPLES = r"""
   loop_control:
     label: "{{ item.name }}"
 
-- name: Keep what is measured for 90 days in three databases
+- name: Keep measurements for 90 days in three databases
   dbfleet.upgrade.influxdb_shard_space:
     username: root
     password: "{{ influxdb_root_password }}"
@@ -123,7 +122,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 before:
-  description: The spaces before, by database. There is none of a database that had none.
+  description: The spaces before the change. Databases without the space are omitted.
   returned: success
   type: list
   elements: dict
@@ -146,8 +145,8 @@ reason:
     - V(regex), V(duration), V(replication-factor), V(split) or V(name), a value that the server would misread or refuse.
     - V(database), there is no such database; V(exists), somebody else created the space meanwhile.
     - V(data), a space to be removed holds shards; their number is returned as C(shards).
-    - V(no-effect), the server took the change and does not show it.
-    - V(release), the release has no shard spaces or cannot change one; V(credentials), V(tls), V(unreachable) or V(server).
+    - V(no-effect), the server accepted the change but does not show it.
+    - V(release), this version cannot create or update shard spaces; V(credentials), V(tls), V(unreachable) or V(server).
   returned: failure
   type: str
 """

@@ -9,38 +9,37 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_shard_space_info
-short_description: Show the shard spaces of InfluxDB 0.8 in the order of their evaluation, and what is wrong with them
+short_description: List and check the shard spaces of InfluxDB 0.8
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads the shard spaces of one database or of all, and says which of them no series reaches, which overlap, and which lose old data.
-  - Regular expressions of characters, dots and plain classes, with or without an anchor, are compared. Of others it is said that nothing
-    can be told.
+  - Lists shard spaces in evaluation order, and reports those that are unreachable, overlap or expire old data.
+  - Only regular expressions of literals, dots, simple classes and anchors are compared. Others are reported as unknown.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
   diff_mode:
     support: none
     description: Changes nothing.
 options:
   database:
-    description: The database whose spaces to show; those of all if not given.
+    description: The database to list; all by default.
     type: str
   data_age:
     description:
       - How old the oldest data is that has to stay, such as V(3y). A number with one of the units u, ms, s, m, h, d, w and y.
-      - Without it nothing is said of data that expires.
+      - Without it, expiry is not checked.
     type: str
 seealso:
   - module: dbfleet.upgrade.influxdb_shard_space
 """
 
 EXAMPLES = r"""
-- name: Look for what is wrong before the migration
+- name: Check the shard spaces before the migration
   dbfleet.upgrade.influxdb_shard_space_info:
     username: root
     password: "{{ influxdb_root_password }}"
@@ -86,7 +85,7 @@ spaces:
       replication_factor: 1
       split: 1
 findings:
-  description: What is wrong with them, and what cannot be told.
+  description: Problems of the shard spaces.
   returned: success
   type: list
   elements: dict
@@ -94,9 +93,9 @@ findings:
     kind:
       description:
         - V(unreachable), a space before it matches everything that it matches; V(overlap), some of it.
-        - V(unknown), whether it does cannot be told.
+        - V(unknown), the expressions cannot be compared.
         - V(expires), data younger than O(data_age) is removed.
-        - V(lengths), shards of another length. A question for series of both spaces and a range of time is answered without whole shards.
+        - V(lengths), the shard durations differ, so a time range query across both spaces misses shards.
         - V(no-catch-all), the server will create a space C(default), which comes before all others.
       type: str
     severity:
@@ -112,7 +111,7 @@ findings:
       description: The space that comes before it, null where none is concerned.
       type: str
     text:
-      description: The finding in words.
+      description: The message.
       type: str
   sample:
     - kind: unreachable
@@ -125,8 +124,8 @@ findings:
         specific space first
 reason:
   description:
-    - V(database), there is no such database; V(duration), O(data_age) is none; V(release), the release has no shard spaces.
-    - V(credentials), V(tls), V(unreachable) or V(server), the server could not be asked.
+    - V(database), no such database; V(duration), invalid O(data_age); V(release), this version has no shard spaces.
+    - V(credentials), V(tls), V(unreachable) or V(server), a request failed.
   returned: failure
   type: str
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How the controller follows work that goes on without it: it asks again and again, and bears a lost connection meanwhile."""
+"""Polls background work on a node, and reconnects when the connection is lost."""
 
 from __future__ import annotations
 
@@ -17,39 +17,36 @@ from ansible.plugins.action import ActionBase
 Answer = dict[str, Any]
 
 PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
-"""Seconds between attempts to reach a node again; the last one from then on."""
+"""Seconds between reconnection attempts; the last value repeats."""
 
 BROKEN_LIMIT = 3
-"""So many answers in succession that are not a module's (its process was killed, or has no Python) are an answer."""
+"""Consecutive module crashes (killed, or no Python) after which polling fails."""
 
 
 class FollowingAction(ActionBase):
-    """An action whose connection may be lost and made anew."""
+    """An action that survives a lost connection."""
 
     def _reset(self) -> None:
-        """Close what is left of the connection, such as the master process of ssh, which would fail again and again."""
+        """Close a stale connection, such as ssh's control master."""
         if hasattr(self._connection, "reset"):
             self._connection.reset()
 
 
 def driven() -> bool:
-    """Return whether the process that forked this worker lives: ansible-playbook, which drives the run.
+    """Return whether ansible-playbook, which forked this worker, is alive.
 
-    The kernel gives an orphan another parent at once. multiprocessing's own is_alive() would not do: it asks a pipe that
-    every worker forked later holds open too.
+    An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the pipe that it
+    checks.
     """
     parent = multiprocessing.parent_process()
     return parent is None or os.getppid() == parent.pid
 
 
 class Connected:
-    """Reaches a node, however often the connection breaks. say gets a line when it is lost and when it is back.
-
-    A worker outlives an ansible-playbook that is killed, and asks no more once driven() is false.
-    """
+    """Calls a module and reconnects as needed, until ansible-playbook is killed. say reports disconnects and reconnects."""
 
     goes_on: ClassVar[str]
-    """What becomes of the work while nobody follows it, as the beginning of a sentence in small letters."""
+    """A lowercase clause that says what happens to the work during a disconnect."""
 
     def __init__(
         self,
@@ -69,11 +66,11 @@ class Connected:
         self.disconnected = 0.0
 
     def _ask(self, was_lost: bool) -> Answer:
-        """Ask the module. was_lost: the connection broke, and it is to answer at once."""
+        """Call the module. was_lost: the connection broke, so it should return immediately."""
         raise NotImplementedError
 
     def _reach(self) -> Answer:
-        """The module's answer, however often the connection breaks; AnsibleConnectionFailure if it stays broken too long."""
+        """Return the module's result. Raises AnsibleConnectionFailure after reconnect_timeout."""
         lost_at: float | None = None
         attempt = 0
         while True:

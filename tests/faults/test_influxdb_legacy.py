@@ -141,10 +141,10 @@ def rollback(one: Legacy, **extra: Any) -> Run:
 
 
 MARKS = [
-    pytest.param(2, task("influxdb_legacy", "Note that the node is about to change"), id="before-the-stop"),
-    pytest.param(2, task("influxdb_legacy", "Look for a server that goes on"), id="after-the-stop"),
+    pytest.param(2, task("influxdb_legacy", "Write the upgrade marker"), id="before-the-stop"),
+    pytest.param(2, task("influxdb_legacy", "Check for a remaining server process"), id="after-the-stop"),
     pytest.param(1, CREATING, id="shard-spaces", marks=pytest.mark.sample),
-    pytest.param(2, task("influxdb_legacy", "Put the server's own configuration back"), id="let-in"),
+    pytest.param(2, task("influxdb_legacy", "Restore the original configuration"), id="let-in"),
 ]
 
 
@@ -163,7 +163,7 @@ def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, words: st
 def test_a_controller_that_is_killed_when_one_node_of_two_has_its_note(small: Callable[..., Legacy]) -> None:
     two = small(2)
     before = two.holdings()
-    kill_at(two.start(), task("influxdb_legacy", "Note that the node is about to change"))
+    kill_at(two.start(), task("influxdb_legacy", "Write the upgrade marker"))
     wait_for_workers(two)
     note = json.dumps({"id": f"influxdb_legacy-{OLD}-{NEW}", "source": OLD, "target": NEW})
     two.sh("influx1", f"echo '{note}' > {STATE}/influxdb_legacy.json")
@@ -248,7 +248,7 @@ def test_the_way_back_is_one_of_all_nodes_and_asks_before_it_loses_points(small:
     assert "influx1 is not in this run" in alone.text
     losing = rollback(two)
     assert losing.code != 0
-    assert "with times since the upgrade, and the server has 1" in losing.text
+    assert "loses 1 point written since the upgrade" in losing.text
     assert two.versions() == [NEW] * 2
 
     run = rollback(two, fleet_accept=["writes-since"])
@@ -358,6 +358,10 @@ def test_a_cluster_of_which_a_node_is_not_named(small: Callable[..., Legacy]) ->
     two = small(2)
     expected = ("cluster-members", "2 servers", "influx1")
     refused(two, *expected, fleet_hosts="influx1")
+    limited = two.run("--limit", "influx1")
+    assert limited.code != 0
+    assert "but this run includes 1 (influx1)" in " ".join(limited.text.split())
+    assert two.versions() == [OLD, OLD]
     inventory = yaml.safe_load(two.inventory.read_text(encoding="utf-8"))
     del inventory["influxdb_legacy"]["hosts"]["influx2"]
     two.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the HTTP clients share: the options of a connection, and words for why there is none."""
+"""Connection options and error messages that all HTTP clients share."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -32,13 +32,13 @@ TLS_FAILURES = (
     (r"has expired", "its certificate has expired", "renew the certificate of the server"),
     (
         r"WRONG_VERSION_NUMBER|wrong version number|unknown protocol|record layer|EOF|unexpected eof",
-        "it does not speak HTTPS",
+        "it does not use HTTPS",
         "set ssl to false, or use the port of HTTPS",
     ),
     (
         r"",
         "its certificate is not trusted, or has expired",
-        "set ca_path to the file of the authority that signed it, or renew it",
+        "set ca_path to the certificate of its CA, or renew it",
     ),
 )
 
@@ -51,7 +51,7 @@ ADDRESS = {"host": {"type": "str", "required": True}, "port": {"type": "int"}}
 
 def arguments(port):
     # type: (int) -> Dict[str, Dict[str, Any]]
-    """The options of a module that asks one server."""
+    """Return the options of a module that queries one server."""
     return {
         "host": {"type": "str", "default": "localhost"},
         "port": {"type": "int", "default": port},
@@ -66,7 +66,7 @@ def arguments(port):
 
 def targets(params, option):
     # type: (Dict[str, Any], str) -> List[Dict[str, Any]]
-    """target() for each server that an option names. Nobody to ask is no answer."""
+    """Return target() for each server in a list option, which must not be empty."""
     if not params[option]:
         raise FleetError("{0} is empty".format(option), "the address of every node", "name them", reason="server")
     return [target(params, server) for server in params[option]]
@@ -74,13 +74,13 @@ def targets(params, option):
 
 def target(params, server):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """The module's parameters for one of several servers, which has the common port where it names none."""
+    """Return the module's parameters for one server, with the common port as default."""
     return dict(params, **dict(server, port=server["port"] or params["port"]))
 
 
 def asked(params, answer):
     # type: (Dict[str, Any], Callable[[], Dict[str, Any]]) -> Dict[str, Any]
-    """What one of several servers answers, or why it does not."""
+    """Return one server's response, or the error that prevented it."""
     server = {"host": params["host"], "port": params["port"], "reached": False, "error": None, "reason": None}
     try:
         return dict(server, reached=True, **answer())
@@ -102,10 +102,7 @@ def address(host):
 
 def tls_context(validate_certs=True, ca_path=None):
     # type: (bool, Optional[str]) -> Any
-    """What connections with these options share; None where they verify nothing and this Python knows no contexts (before 2.7.9).
-
-    It is kept, for reading the certificate authorities of a host takes 60 ms of a core.
-    """
+    """Return a cached TLS context, because loading the CA bundle takes 60 ms. None before Python 2.7.9, without verification."""
     if not hasattr(ssl, "create_default_context"):
         if validate_certs:
             raise ssl.SSLError("this Python (older than 2.7.9) cannot verify a server's name")
@@ -126,7 +123,7 @@ def untrusted(url, text):
 
 def unreachable(url, words, server):
     # type: (str, str, str) -> FleetError
-    """words: why nobody answered; server: who should have."""
+    """Return the error for a failed connection. words: the cause; server: the expected product."""
     return FleetError(
         "{0} does not answer: {1}".format(url, words),
         server,
@@ -137,7 +134,7 @@ def unreachable(url, words, server):
 
 def last_words(error):
     # type: (Exception) -> str
-    """The cause at the end of the library's chain: "[Errno 111] Connection refused" and the like."""
+    """Return the root cause in an exception of requests, such as "[Errno 111] Connection refused"."""
     text = str(error)
     found = re.search(r"(\[Errno [^'\"]*|[Rr]ead timed out[^'\"]*|timed out|[Nn]ame[^'\"]* not known)", text)
     return found.group(1).rstrip(")( ,.") if found else type(error).__name__
@@ -145,7 +142,7 @@ def last_words(error):
 
 def error_text(content):
     # type: (Any) -> str
-    """The error of {"error": "..."}, as InfluxDB answers, or the beginning of what stands in its place."""
+    """Return the error of InfluxDB's {"error": "..."}, or the start of any other body."""
     text = to_native(content, errors="surrogate_or_replace")
     try:
         return to_native(json.loads(text)["error"])
@@ -156,7 +153,7 @@ def error_text(content):
 @contextlib.contextmanager
 def understood(url, question, expected, remedy):
     # type: (str, str, str, str) -> Iterator[None]
-    """Translates what goes wrong when an answer is read that is not what was expected."""
+    """Convert errors from parsing an unexpected response to FleetError."""
     try:
         yield
     except (ValueError, KeyError, AttributeError, TypeError) as error:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Is a server ready, and which release is it? Asked over HTTP, straight to its address, without any proxy."""
+"""Readiness probes: whether a server responds over HTTP, and with which version. Proxies are not used."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -34,11 +34,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Answer = collections.namedtuple("Answer", ["status", "version", "error"])
-"""status: HTTP status, 0 without an answer; version: as the answer says, shortened to the number; error: why there is no answer."""
+"""status: HTTP status, 0 without a response; version: the reported version number; error: why there is no response."""
 
 POLL_PAUSE = 0.01
 BODY_LIMIT = 1 << 20
-"""Bytes that are read of an answer that names the version in its body."""
+"""Maximum bytes read from a body that holds the version."""
 ATTEMPT_LIMIT = 5.0
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
@@ -73,10 +73,9 @@ def in_body(body, field):
 
 
 class Probe(object):
-    """Asks one URL. version "" accepts every version; certificate: PEM file that holds the server's own certificate.
+    """Probes one URL. version "" accepts any version; certificate: PEM file with the server's own certificate.
 
-    field: where the version stands in a JSON object that is the answer's body, keys joined by dots. Without it, and in an
-    answer that asks for a user, the header counts.
+    field: dotted path of the version in a JSON body. Without it, and with status 401, the header is used.
     """
 
     def __init__(self, url, version="", header="X-Influxdb-Version", field=None, certificate=None, ca_path=None, timeout=600.0):
@@ -99,13 +98,13 @@ class Probe(object):
 
     def passes(self, answer):
         # type: (Answer) -> bool
-        """A server that wants to know who asks (InfluxDB's ping-auth-enabled) is ready as well, if it names its version."""
+        """Status 401 with a version (InfluxDB's ping-auth-enabled) also counts as ready."""
         ready = 200 <= answer.status < 300 or (answer.status == 401 and answer.version != "")
         return ready and self.version in ("", answer.version)
 
     def ask(self, limit=ATTEMPT_LIMIT):
         # type: (float) -> Answer
-        """One GET; whatever goes wrong is an answer too."""
+        """Send one GET. Errors are returned, not raised."""
         try:
             connection = self.connection(limit)
             try:
@@ -134,7 +133,7 @@ class Probe(object):
 
     def _connect(self, limit):
         # type: (float) -> Any
-        """Connect to the first address that accepts; names are resolved once, at the first question."""
+        """Connect to the first address that accepts. The name is resolved once."""
         if routing.current():
             routed = routing.connect(self.host, self.port, limit)
             return self._secured(routed) if self._tls else routed
@@ -156,7 +155,7 @@ class Probe(object):
         # type: (Any) -> Any
         if not self._certificate:
             return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self.host)
-        # Compared byte by byte, and with nothing else.
+        # The certificate is pinned, so no CA is involved.
         context = tls_context(False)
         secured = context.wrap_socket(connected, server_hostname=self.host) if context else ssl.wrap_socket(connected)
         if secured.getpeercert(True) != own_certificate(self._certificate):
@@ -177,9 +176,9 @@ def own_certificate(path):
 
 def wait_ready(probe, clock, sleep, failing):
     # type: (Probe, Callable[[], float], Callable[[float], Any], Callable[[], str]) -> None
-    """Poll until the probe passes. failing() says early why it never will, "" as long as it may.
+    """Poll until the probe passes. failing() returns a reason to give up early, or "".
 
-    The last word has the probe: a service that was slow, or restarted once, but answers as it should is ready.
+    The probe runs once more before giving up, so a slow or restarted service that responds is ready.
     """
     deadline = clock() + probe.timeout
     reason = ""

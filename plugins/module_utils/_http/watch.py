@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Notes when a URL does not answer, in a process of its own, until it is told to end."""
+"""Records the outages of a URL from a background process."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -42,7 +42,7 @@ END_SLACK = 5.0
 
 
 class Notes(object):
-    """The file in which a watch writes what it saw, and beside it the word that it is to end."""
+    """A watch's record file, and the flag file that stops it."""
 
     def __init__(self, path):
         # type: (str) -> None
@@ -93,7 +93,7 @@ class Notes(object):
 
 def watch(record, probe, limit, notes, is_over, now, sleep, interval):
     # type: (Record, Probe, float, Notes, Callable[[], bool], Callable[[], float], Callable[[float], Any], float) -> None
-    """Ask once in each interval until it is over; limit: seconds for one answer."""
+    """Probe once per interval until is_over(). limit: timeout of one request in seconds."""
     while not is_over():
         begun = now()
         answer = probe.ask(limit)
@@ -105,7 +105,7 @@ def watch(record, probe, limit, notes, is_over, now, sleep, interval):
 
 def _noted(record, passes, answer, begun, ended):
     # type: (Record, bool, Answer, float, float) -> bool
-    """Count one answer; say whether an outage began or ended with it."""
+    """Count one response, and return whether it began or ended an outage."""
     outages = record["outages"]
     away = bool(outages) and outages[-1]["seconds"] is None
     record["requests"] += 1
@@ -120,7 +120,7 @@ def _noted(record, passes, answer, begun, ended):
 
 def stopped(notes, patience, now, sleep):
     # type: (Notes, float, Callable[[], float], Callable[[float], Any]) -> Record
-    """End the watch and return what it saw; finished is false where its process was killed before."""
+    """Stop the watch and return its record. finished is false if its process was killed."""
     record = notes.read()
     if not record:
         raise FleetError(
@@ -137,7 +137,7 @@ def stopped(notes, patience, now, sleep):
 
 def is_alive(pid):
     # type: (int) -> bool
-    """Whether there is such a process, whoever's it is."""
+    """Return whether a process exists, under any user."""
     try:
         os.kill(pid, 0)
     except OSError as error:

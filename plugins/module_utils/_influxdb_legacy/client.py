@@ -2,10 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks an InfluxDB 0.7 or 0.8 server over HTTP, with nothing that an old host lacks.
-
-These releases answer errors in plain text, two of them with the text {}; here each becomes a FleetError that says what it means.
-"""
+"""Client for the HTTP API of InfluxDB 0.7 and 0.8. Converts the server's plain-text errors to FleetError."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -40,12 +37,12 @@ CHANGES_SPACES = (0, 8, 2)
 END = (0, 9)
 
 UNKNOWN_SERIES = re.compile(r"Couldn't (look up columns|find series: )")
-"""Beginnings of what 0.8 answers, with status 400, where 0.7 answers with an empty list."""
+"""Prefixes of 0.8's status 400 errors for queries to which 0.7 returns an empty list."""
 
 RUNNING, BAD_PAUSE = 403, 400
-"""What the migration answers, both times with the text {}: one is running; the pause is no duration."""
+"""Statuses of a migration request, both with the body {}: already running, and invalid pause."""
 
-MEANINGS = (
+KNOWN_ERRORS = (
     (
         r"^Invalid database/username/password$",
         "credentials",
@@ -61,14 +58,14 @@ MEANINGS = (
     (
         r"^Bad (auth header|encoding|auth value)$",
         "credentials",
-        "credentials as the release reads them",
-        "choose a user and a password that are neither empty nor strange",
+        "credentials that this version can parse",
+        "use a non-empty user name and password without special characters",
     ),
     (
         r"^404 page not found$",
         "release",
-        "a release that has this path: shard spaces came with 0.8.0, their change with 0.8.2, the migration is in 0.8.0 to 0.8.3",
-        "check the release, and that host and port are those of the HTTP API",
+        "a version with this endpoint: shard spaces need 0.8.0, updating them 0.8.2, and the migration 0.8.0 to 0.8.3",
+        "check the version, and that host and port are those of the HTTP API",
     ),
     (
         r"^Method Not Allowed$",
@@ -86,13 +83,13 @@ MEANINGS = (
         r"^Field .* doesn't exist in series ",
         "column",
         "a column that each of the series has",
-        "ask for those that have it, by name",
+        "query only the series that have it",
     ),
     (
         r"^Shard space .* exists for db ",
         "exists",
-        "no shard space of this name, as the server said a moment ago",
-        "run again: somebody else created it meanwhile",
+        "no shard space of this name",
+        "run again: another client created it in the meantime",
     ),
     (
         r"^Shard space must have a name$",
@@ -110,7 +107,7 @@ MEANINGS = (
         r"^Error parsing regex: ",
         "regex",
         "a regular expression of Go (RE2)",
-        "correct regex; there are no look-arounds and no references back",
+        "correct regex; look-arounds and backreferences are not supported",
     ),
     (
         r"^Rat\.Scan: ",
@@ -122,29 +119,29 @@ MEANINGS = (
         r"^(unexpected )?EOF$|^invalid character |^json: ",
         "server",
         "the body of the request as it was sent",
-        "look for a proxy on the way that cuts or changes it",
+        "check for a proxy that truncates or changes requests",
     ),
 )
-"""Beginnings of what the releases answer: reason, what is expected, what to do."""
+"""Error patterns of the server, each with its reason, expectation and remedy."""
 
 
 class Client(object):
-    """One server. transport is PlainTransport or whatever has its url and send()."""
+    """Queries one server through a Transport."""
 
     def __init__(self, transport):
         # type: (Any) -> None
         self.url = transport.url
         self._transport = transport
 
-    # Questions
+    # Queries
 
     def version(self):
         # type: () -> str
-        """The release, from the header of /ping. No credentials are needed, and none are sent."""
+        """Return the version from the /ping header. No credentials are sent."""
         answer = self._transport.send("GET", "/ping", anonymous=True)
         if not answer.version:
             raise FleetError(
-                "{0} answers {1}, but does not say its version".format(self.url, answer.code),
+                "{0} responded with {1}, but without a version".format(self.url, answer.code),
                 "an InfluxDB server",
                 "check host and port",
                 reason="server",
@@ -165,15 +162,15 @@ class Client(object):
 
     def continuous_queries(self, database):
         # type: (str) -> List[str]
-        """Their texts. There is a path for them too, which 0.8.4 lost."""
+        """Return the query texts. Their own endpoint was removed in 0.8.4."""
         tables = self.query(database, u"list continuous queries")
         return sorted(to_native(row[table["columns"].index("query")]) for table in tables for row in table["points"])
 
     def query(self, database, statement):
         # type: (str, str) -> List[Dict[str, Any]]
-        """What a select finds: name, columns and points of each series, times in microseconds. [] where there is no such series.
+        """Return name, columns and points of each series, with times in microseconds.
 
-        0.7 answers so for a database that is not there, too.
+        A missing series gives [], as does a missing database on 0.7.
         """
         path = "/db/{0}/series".format(segment(database))
         answer = self._transport.send("GET", path, (("q", statement), ("time_precision", "u")))
@@ -184,7 +181,7 @@ class Client(object):
 
     def series(self, database, regex):
         # type: (str, str) -> List[str]
-        """The series of 0.8 whose names a regular expression finds, as the server reads it."""
+        """Return the series of 0.8 that the server matches with a regular expression."""
         tables = self.query(database, u"list series {0}".format(regex))
         return [to_text(row[table["columns"].index("name")]) for table in tables for row in table["points"]]
 
@@ -199,7 +196,7 @@ class Client(object):
 
     def spaces(self):
         # type: () -> Any
-        """A list: the shard spaces of 0.8, by the server's names; those of one database in the order of their evaluation."""
+        """Return 0.8's shard spaces with the server's field names, in evaluation order."""
         return self._get("/cluster/shard_spaces")
 
     # Changes
@@ -215,26 +212,26 @@ class Client(object):
 
     def remove_space(self, database, name):
         # type: (str, str) -> None
-        """Never for a name that is not there: beside other spaces of the database the server falls over it, and again at every start."""
+        """The space must exist. Otherwise a server with other spaces in the database crashes, now and at every start."""
         self._ask("DELETE", _space_path(database, name))
 
     def migrate(self, pause):
         # type: (str) -> bool
-        """Start the migration; False where one is running already. With nothing to do it ends at once."""
+        """Start the migration. Return False if one is already running."""
         answer = self._transport.send("POST", "/cluster/migrate_data", (("pause", pause),))
         if answer.code == RUNNING:
             return False
         if answer.code == BAD_PAUSE and answer.text.strip() == u"{}":
             raise FleetError(
-                "The server does not take {0} for a pause".format(pause),
-                "a duration of Go, such as 100ms",
+                "The server rejects the pause {0}".format(pause),
+                "a Go duration, such as 100ms",
                 "correct pause",
                 reason="pause",
             )
         self._check("POST", "/cluster/migrate_data", answer)
         return True
 
-    # There and back
+    # Requests
 
     def _get(self, path):
         # type: (str) -> Any
@@ -246,8 +243,8 @@ class Client(object):
             return json.loads(text)
         except ValueError:
             raise FleetError(
-                "{0} answers to GET {1} with what is no JSON: {2!r}".format(self.url, path, to_native(text[:80])),
-                "an InfluxDB server of release 0.7 or 0.8",
+                "{0} responded to GET {1} with invalid JSON: {2!r}".format(self.url, path, to_native(text[:80])),
+                "InfluxDB 0.7 or 0.8",
                 "check host and port",
                 reason="server",
             )
@@ -266,10 +263,10 @@ class Client(object):
 
 def refused(request, answer):
     # type: (str, Answer) -> FleetError
-    """What an answer with an error means."""
+    """Convert an error response to a FleetError."""
     text = to_native(answer.text.strip()[:200])
-    found = "The server answers {0} to {1}: {2}".format(answer.code, request, text or "nothing")
-    for beginning, reason, expected, remedy in MEANINGS:
+    found = "The server responded with {0} to {1}: {2}".format(answer.code, request, text or "nothing")
+    for beginning, reason, expected, remedy in KNOWN_ERRORS:
         if re.search(beginning, text):
             return FleetError(found, expected, remedy, reason=reason)
     if answer.code == 401:
@@ -279,19 +276,19 @@ def refused(request, answer):
 
 def release(version):
     # type: (str) -> Tuple[int, ...]
-    """0.8.3 as (0, 8, 3); empty where it is no number."""
+    """Parse 0.8.3 as (0, 8, 3). Return () for anything that is not a version."""
     found = re.match(r"(\d+)\.(\d+)\.(\d+)", version)
     return tuple(int(number) for number in found.groups()) if found else ()
 
 
 def require_legacy(version, oldest=(0, 7)):
     # type: (str, Tuple[int, ...]) -> None
-    """Refuse a server that is not of the time of 0.7 and 0.8."""
+    """Reject a server that is not InfluxDB 0.7 or 0.8."""
     if not oldest <= release(version) < END:
         raise FleetError(
             "The server is InfluxDB {0}".format(version),
             "InfluxDB 0.8" if oldest >= HAS_SPACES else "InfluxDB 0.7 or 0.8",
-            "see influxdb_info for releases from 0.10; 0.7 has no shard spaces",
+            "use influxdb_info for 0.10 and later; 0.7 has no shard spaces",
             reason="release",
             version=version,
         )
@@ -299,10 +296,10 @@ def require_legacy(version, oldest=(0, 7)):
 
 def segment(name):
     # type: (str) -> str
-    """A name as a part of a path. The server takes a path apart after it has decoded it, so that a slash cannot be sent."""
+    """Quote a name as a path segment. The server decodes a path before splitting it, so a slash cannot be sent."""
     if not name or u"/" in to_text(name):
         raise FleetError(
-            "The name {0!r} cannot be a part of a path".format(to_native(name)),
+            "The name {0!r} cannot be used in a URL path".format(to_native(name)),
             "a name that is not empty and has no slash",
             "correct it",
             reason="name",

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reaches an InfluxDB 0.7 or 0.8 server over HTTP, with nothing that an old host lacks."""
+"""Authenticated requests to InfluxDB 0.7 and 0.8, with the standard library only."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -35,7 +35,7 @@ def connect(params):
 
 
 class Transport(object):
-    """Sends requests, past the proxies and credentials of the environment. Raises for no status of HTTP."""
+    """Sends requests and returns the response, whatever its status."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
@@ -45,7 +45,7 @@ class Transport(object):
 
     def send(self, method, path, query=(), body=None, anonymous=False):
         # type: (str, str, Tuple[Tuple[str, str], ...], Any, bool) -> Answer
-        """Credentials go into the header. The releases divide that at every colon, so that one more has to go into the query."""
+        """The server splits basic authentication at every colon, so credentials that contain one go into the query string."""
         with_user = bool(self._user[0]) and not anonymous
         in_query = with_user and u":" in u"".join(self._user)
         if in_query:

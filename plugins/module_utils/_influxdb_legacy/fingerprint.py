@@ -32,8 +32,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.f
     bucket_list,
     count,
     count_within,
-    homes_of,
     shard_spans,
+    spaces_by_series,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_values import read_values
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.retention import add_expiry
@@ -54,7 +54,7 @@ HEX, OTHER = "0123456789abcdef", "ghijklmnopqrstuv"
 
 def fingerprint(params, client, clock):
     # type: (Dict[str, Any], Any, Any) -> Dict[str, Any]
-    """What influxdb_legacy_fingerprint returns. clock: seconds since 1970."""
+    """Return the result of influxdb_legacy_fingerprint. clock returns Unix time."""
     check_options(params)
     started = clock()
     require_legacy(client.version())
@@ -71,7 +71,7 @@ def fingerprint(params, client, clock):
 
 def take(client, params, now):
     # type: (Any, Dict[str, Any], float) -> Dict[str, Any]
-    """What is there. params: level, bucket, since, until and row_budget of the module; now: seconds since 1970."""
+    """Read the content of a new fingerprint. now: Unix time."""
     until = microseconds(params["until"], "until") if params["until"] else int(now * SECOND)
     since = microseconds(params["since"], "since") if params["since"] else None
     content = _content(client, params["level"], params["bucket"], since, until)
@@ -85,7 +85,7 @@ def _take_points(client, params, content):
     spans, length, ends = shard_spans(client), bucket_length(params["bucket"]), content["until"]
     if params.get("values") and not params["until"]:
         ends = max([ends] + [span[2] for span in spans])
-    buckets, homes = bucket_list(content["metadata"]["databases"], spans, length, content["since"], ends), homes_of(client)
+    buckets, homes = bucket_list(content["metadata"]["databases"], spans, length, content["since"], ends), spaces_by_series(client)
     counted = count_within(client, alternating(buckets), spans, homes, params["row_budget"])
     content.update(parts=len(buckets), covered=len(counted), buckets=[bucket for bucket in counted if bucket["counts"]], skipped=[])
     add_expiry(client, content["buckets"])
@@ -102,10 +102,10 @@ def _take_points(client, params, content):
 
 def take_again(client, before):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """Exactly what before counted."""
+    """Read the same buckets as the baseline."""
     metadata = read_metadata(client)
     there = metadata["databases"]
-    homes = homes_of(client) if before["buckets"] else {}
+    homes = spaces_by_series(client) if before["buckets"] else {}
     buckets = [
         dict(bucket, counts=count(client, bucket, bucket["counts"], homes) if bucket["database"] in there else {})
         for bucket in before["buckets"]
@@ -135,7 +135,7 @@ def _content(client, level, bucket, since, until):
 
 def microseconds(text, option):
     # type: (str, str) -> int
-    """Since 1970, of an RFC3339 time. The releases have no way to write an earlier one as a number."""
+    """Convert an RFC3339 time to microseconds since 1970. Queries cannot express earlier times."""
     moment = parse_time(text) // 1000
     if moment <= 0:
         raise FleetError(
@@ -148,7 +148,7 @@ def microseconds(text, option):
 
 def bucket_length(text):
     # type: (str) -> int
-    """Microseconds. Each bucket is several questions, so that short ones would be too many."""
+    """Return the bucket length in microseconds. It has a minimum, because each bucket takes several queries."""
     length = int(duration(text, "bucket"))
     if length < HOUR:
         raise FleetError("bucket is {0}".format(to_native(text)), "1h or more", "correct bucket", reason="duration")
@@ -170,7 +170,7 @@ def read_metadata(client):
 
 def show(content, now):
     # type: (Dict[str, Any], float) -> Dict[str, Any]
-    """The fingerprint: content for the comparison, all else for people. now: seconds since 1970."""
+    """Return the fingerprint. Only its content is compared; the rest is informational."""
     text = json.dumps(content, sort_keys=True, separators=(",", ":"))
     return {
         "schema": SCHEMA,
@@ -195,7 +195,7 @@ def _time(moment):
 
 def unpack(baseline):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """What was packed. FleetError where that is not a fingerprint of this form."""
+    """Decode a fingerprint's content. Raises FleetError for another format."""
     packed = to_text(baseline.get("content") or "")
     try:
         plain = "".join(HEX[OTHER.index(letter)] if letter in OTHER else letter for letter in packed)
@@ -213,7 +213,7 @@ def unpack(baseline):
 
 def rows_of(content):
     # type: (Dict[str, Any]) -> Dict[str, Dict[str, int]]
-    """{database: {series: rows}}. A row may lack any column, so that there are at least as many as values of one column in a bucket."""
+    """Return {database: {series: rows}}. This is a lower bound, because a row may lack any column."""
     rows = {}  # type: Dict[str, Dict[str, int]]
     for bucket in content["buckets"]:
         of_database = rows.setdefault(bucket["database"], {})
@@ -224,7 +224,7 @@ def rows_of(content):
 
 def totals(content):
     # type: (Dict[str, Any]) -> Dict[str, int]
-    """Numbers for people. What the level does not count is not among them."""
+    """Return the totals that the level covers."""
     metadata, rows = content["metadata"], rows_of(content)
     found = {
         "databases": len(metadata["databases"]),
@@ -266,7 +266,7 @@ def compare(before, after, most, now=0):
 
 def things(metadata):
     # type: (Dict[str, Any]) -> Any
-    """A set of all there is, by what a person calls it."""
+    """Return a description of every metadata object."""
     found = {u'Database "{0}"'.format(name) for name in metadata["databases"]}
     found.update(u'Cluster administrator "{0}"'.format(name) for name in metadata["cluster_admins"])
     for kind, key in ((u"User", "users"), (u"Continuous query", "continuous_queries")):

@@ -2,13 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Counts the values of each column of an InfluxDB 0.7 or 0.8 server in buckets of time.
+"""Counts the values in each column of an InfluxDB 0.7 or 0.8 server, by time bucket.
 
-The series of a range are counted together, with a regular expression. Their names come from a row of each: 0.7.3's list of series is wrong
-(observed). There is no "group by time()", as each release rounds times before 1970 in a way of its own.
+Series names come from one row of each series, because 0.7.3's "list series" is wrong. "group by time()" is not used, because each
+version rounds times before 1970 differently.
 
-Where shard spaces of a database have shards of different lengths, each question is for the series of one space. Of one for several, 0.8
-leaves out whole shards without a word: it searches by halves what is sorted by the beginnings of shards only (observed).
+If a database's shard spaces differ in shard duration, each space is queried separately. Otherwise 0.8 silently omits shards: it does a
+binary search on a list that is sorted by start time only.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,7 +22,7 @@ from ansible.module_utils.common.text.converters import to_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import in_question
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import query_regex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
     MICROSECONDS,
     ordered,
@@ -38,25 +38,24 @@ KEYS = ("time", "sequence_number")
 SECOND, HOUR = MICROSECONDS["s"], MICROSECONDS["h"]
 
 PLAIN = re.compile(r'^[^."\\]+$')
-"""Columns that can be asked for by name. The releases take what is before a dot for a series, lose a backslash, and write beyond their
-memory at a quote."""
+"""Columns that can be queried by name. The server reads a dot as a series prefix, drops a backslash, and overflows on a quote."""
 
 EVERY = u"/.*/"
 REGEX_LENGTH = 3000
-"""Characters of a regular expression with several names: it is sent as a part of the URL."""
+"""Maximum length of a regular expression, which is sent in the URL."""
 
 
 def shard_spans(client):
     # type: (Any) -> List[Tuple[Optional[str], int, int]]
-    """Database (None for all), first time and end of each shard. Where there is no shard, there is no data."""
+    """Return database (None for all), start and end of each shard."""
     return [
         (shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards_of(client.shards())
     ]
 
 
-def homes_of(client):
+def spaces_by_series(client):
     # type: (Any) -> Dict[str, Dict[str, str]]
-    """{database: {series: its shard space}} for the databases whose series cannot be asked for together. The server matches the names."""
+    """Return {database: {series: shard space}} for databases whose spaces must be queried separately."""
     homes = {}  # type: Dict[str, Dict[str, str]]
     spaces = ordered(client.spaces()) if release(client.version()) >= HAS_SPACES else []
     for database in {space["database"] for space in spaces}:
@@ -69,12 +68,12 @@ def homes_of(client):
 def space_of_series(client, database, spaces):
     # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
     """Return {series: name of the first of the database's spaces that matches it}."""
-    return {name: space["name"] for space in reversed(spaces) for name in client.series(database, in_question(space["regex"]))}
+    return {name: space["name"] for space in reversed(spaces) for name in client.series(database, query_regex(space["regex"]))}
 
 
 def together(names, homes):
     # type: (Any, Dict[str, str]) -> List[List[str]]
-    """The names, sorted, those of one shard space in a list. homes: {series: its shard space}."""
+    """Group series names by shard space. homes: {series: shard space}."""
     found = {}  # type: Dict[str, List[str]]
     for name in sorted(names):
         found.setdefault(homes.get(name, u""), []).append(name)
@@ -96,7 +95,7 @@ def bucket_list(databases, spans, length, since, until):
 
 def _ranges(spans, length, since, until):
     # type: (List[Tuple[int, int]], int, Optional[int], int) -> Iterator[Tuple[Optional[int], int]]
-    """All that is before the end of the first bucket after 1970 is one bucket: the releases put such times into whatever shard."""
+    """Times before 1970 belong to the first bucket, because the server stores them in arbitrary shards."""
     for first, end in spans:
         for start in range(first // length * length, min(end, until), length):
             last = min(max(start, 0) + length, until)
@@ -108,14 +107,14 @@ def _ranges(spans, length, since, until):
 
 def within(start, end):
     # type: (Optional[int], int) -> str
-    """The releases know > and < only, and take the times that stand there for included."""
+    """Return a time condition. The server supports only > and <, and treats both as inclusive."""
     lower = u"" if start is None else u"time > {0}u and ".format(start - 1)
     return u"where {0}time < {1}u".format(lower, end - 1)
 
 
 def count_within(client, buckets, spans, homes, budget):
     # type: (Any, List[Dict[str, Any]], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]], int) -> List[Dict[str, Any]]
-    """The counted buckets, as far as the budget of counts goes (0: no limit), in order of time."""
+    """Count buckets until the budget is reached (0: unlimited), and return them in time order."""
     counted, used = [], 0
     for bucket in buckets:
         counts = count(client, bucket, columns_of(client, bucket, spans, homes), homes)
@@ -128,7 +127,7 @@ def count_within(client, buckets, spans, homes, budget):
 
 def columns_of(client, bucket, spans, homes):
     # type: (Any, Dict[str, Any], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]]) -> Dict[str, Any]
-    """{series: its columns}. Asked for each shard's part of the bucket: a row shows the columns of its shard, and no others."""
+    """Return {series: columns}. Each shard is queried, because a row has only the columns of its own shard."""
     found = {}  # type: Dict[str, Any]
     apart = homes.get(bucket["database"])
     every = [regex for names in together(apart, apart) for regex in regexes(names)] if apart else [EVERY]
@@ -142,7 +141,7 @@ def columns_of(client, bucket, spans, homes):
 
 def pieces(bucket, spans):
     # type: (Dict[str, Any], List[Tuple[Optional[str], int, int]]) -> List[Tuple[Optional[int], int]]
-    """The bucket, cut where a shard begins or ends."""
+    """Split a bucket at shard boundaries."""
     edges = {edge for span in spans if span[0] in (None, bucket["database"]) for edge in span[1:]}
     cuts = sorted(edge for edge in edges if (bucket["start"] or 0) < edge < bucket["end"])
     return list(zip([bucket["start"]] + cuts, cuts + [bucket["end"]]))
@@ -150,7 +149,7 @@ def pieces(bucket, spans):
 
 def count(client, bucket, columns, homes):
     # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
-    """{series: {column: number of values that are not null}} of a bucket, without zeros. columns: by series; homes: of homes_of()."""
+    """{series: {column: number of values that are not null}} of a bucket, without zeros. columns: by series; homes: their spaces."""
     apart = homes.get(bucket["database"], {})
     counts = {}  # type: Dict[str, Dict[str, int]]
     for column in sorted({column for series in columns for column in columns[series]}):
@@ -170,10 +169,10 @@ def count(client, bucket, columns, homes):
 
 def _counted(client, bucket, column, names, regex):
     # type: (Any, Dict[str, Any], str, List[str], str) -> List[Tuple[str, int]]
-    """By the server, for as many series at once as it takes. It counts one column only: of several, it counts the rows that have any.
+    """Count one column of many series on the server. A count of several columns would count rows instead.
 
-    0.8 refuses a question if a single one of its series never had the column (observed). It may be one without data in this bucket, so
-    that those with data are asked for by name; or one that lost the column since the names were taken, so that the others are asked alone.
+    0.8 rejects the query if any matched series never had the column. The series with data are then queried by name, and if that fails
+    too, one by one.
     """
     if len(names) == 1 or len(regex) <= REGEX_LENGTH:
         statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
@@ -192,7 +191,7 @@ def _counted(client, bucket, column, names, regex):
 
 def _read(client, bucket, column, series):
     # type: (Any, Dict[str, Any], str, List[str]) -> Iterator[Tuple[str, int]]
-    """By reading the rows, as the server cannot be asked for the column; in the memory are those of one series in one bucket."""
+    """Count a column that cannot be queried by name, reading one series of one bucket at a time."""
     for name in series:
         statement = u"select * from {0} {1}".format(one_of([name]), within(bucket["start"], bucket["end"]))
         for table in client.query(bucket["database"], statement):
@@ -203,12 +202,12 @@ def _read(client, bucket, column, series):
 
 def one_of(names):
     # type: (List[str]) -> str
-    """A regular expression that finds these series and no others. Quotes would not do: what they can hold is as for columns."""
+    """Return a regular expression for exactly these series. Quoted names have the same defects as column names."""
     return u"/^({0})$/".format(u"|".join(re.sub(r"([!-/:-@\[-`{-~])", r"\\\1", name) for name in names))
 
 
 def regexes(names):
     # type: (List[str]) -> List[str]
-    """Those that find these series and no others together, none of them too long."""
+    """Return regular expressions of bounded length that together match exactly these series."""
     regex, half = one_of(names), len(names) // 2
     return regexes(names[:half]) + regexes(names[half:]) if half and len(regex) > REGEX_LENGTH else [regex]

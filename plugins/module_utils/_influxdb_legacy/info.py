@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an InfluxDB 0.7 or 0.8 server tells of itself, and what lies in its folders."""
+"""Collects version, metadata, shards and storage facts of an InfluxDB 0.7 or 0.8 server."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.c
     release,
     require_legacy,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, WholeLog
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import ordered
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import Storage
 
@@ -25,12 +25,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 TERMS = (("shortTerm", "short_term"), ("longTerm", "long_term"))
-"""0.7's names of its two fixed spaces, and those that the vendor's page gives to the spaces that take their place."""
+"""Maps 0.7's two fixed shard types to the names of their replacement spaces in the vendor's guide."""
 
 
 def read_legacy(client, params):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """The release, and those parts that params["gather"] names."""
+    """Return the version and the parts in params["gather"]."""
     version = client.version()
     require_legacy(version)
     parts = {
@@ -56,7 +56,7 @@ def _metadata(client, version):
 
 def shards_of(found):
     # type: (Any) -> List[Dict[str, Any]]
-    """The shards of either release, by number."""
+    """Return the shards of either version, sorted by id."""
     if isinstance(found, dict):
         flat = [dict(shard, database=None, spaceName=name) for term, name in TERMS for shard in found.get(term) or []]
     else:
@@ -76,13 +76,13 @@ def shards_of(found):
 
 def _storage(data_dir, log_file):
     # type: (str, str) -> Dict[str, Any]
-    """The log is read before the markers, as they follow its lines; that of former days only where a migration may run."""
+    """Read the log before the markers, which are written after its lines. Read rotated logs only if a migration may be running."""
     storage = Storage(data_dir)
-    log = MigrationLog(log_file) if all(storage.marks().values()) else WholeLog(log_file, data_dir)
+    log = MigrationLog(log_file) if all(storage.marks().values()) else RotatingLog(log_file, data_dir)
     log.update()
     return {
         "raft": storage.has_raft(),
         "old_shards": storage.old_shards(),
         "new_shards": storage.new_shards(),
-        "migrating": log.is_at_work(storage.marks()),
+        "migrating": log.is_running(storage.marks()),
     }

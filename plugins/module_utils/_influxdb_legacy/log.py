@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the log of an InfluxDB 0.8 server tells of the migration of 0.7's data.
+"""Parses the migration's progress and errors from the log of InfluxDB 0.8.
 
-The server writes the marker of a shard even if series of it could not be read or written: only the log has these errors. It has no line
-for the end. A shard that is migrated anew is migrated from its beginning, so that what went wrong before counts no more.
+The server marks a shard even if some series failed, and only the log has these errors. No line announces the end. A shard that is
+migrated again starts over, so its earlier errors are discarded.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -35,14 +35,14 @@ BEGUN = "Starting Migration"
 SHARD = re.compile(r"^(?:Migrating|(?P<skipped>Already migrated)) (?P<shard>\S+?)(?:\. Skipping)?$")
 FINISHED_DATABASE = re.compile(r"^Done migrating (.*) for shard$")
 GIVEN_UP = ("Migration error getting shard", "Error migrating database", "Problem writing migration marker")
-"""How the errors begin with which the server leaves a shard without a marker."""
+"""Prefixes of the errors that leave a shard unmarked."""
 PUT_AWAY = re.compile(r"\.[0-9]{3}$")
 DAY = 86400
-"""Seconds by which the beginning of a migration is older than its first marker, at most."""
+"""Maximum seconds between the start of a migration and its first marker."""
 
 
 class Attempt(object):
-    """How the last migration of one shard went. databases: those that it came through; without any nothing was migrated."""
+    """The latest migration of one shard. If databases is empty, nothing was migrated."""
 
     def __init__(self):
         # type: () -> None
@@ -52,9 +52,9 @@ class Attempt(object):
 
 
 class Run(object):
-    """One migration, of the server as it runs now. last: the shard it came to last, they go from the highest down.
+    """A migration by the running server process.
 
-    errors: those that belong to no shard; the folder of all of them could not be read.
+    last: the latest shard, in descending order. errors: those of no shard, such as an unreadable directory.
     """
 
     def __init__(self):
@@ -64,7 +64,7 @@ class Run(object):
 
 
 class MigrationLog(object):
-    """Reads on with every update(). run is None where the server began no migration since its start."""
+    """Reads a log incrementally. run is None if no migration began since the server started."""
 
     def __init__(self, path):
         # type: (str) -> None
@@ -96,16 +96,16 @@ class MigrationLog(object):
             if error.errno != errno.ENOENT:
                 raise unreadable(self.path, error)
 
-    def is_at_work(self, marks):
+    def is_running(self, marks):
         # type: (Dict[str, bool]) -> Optional[bool]
-        """Whether the migration runs, as far as the log and the markers tell; None where the log tells nothing."""
+        """Return whether the migration is running, or None if the log does not show it."""
         if not self.tells:
             return None
         return not self.has_ended(marks)
 
     def has_ended(self, marks):
         # type: (Dict[str, bool]) -> bool
-        """The run is through with the lowest shard, or could not begin with any. There is no line for it."""
+        """Return whether the migration finished the lowest shard or failed before the first."""
         run = self.run
         if run is None or not marks:
             return True
@@ -131,7 +131,7 @@ class MigrationLog(object):
 
     def _follow(self, run, found, line):
         # type: (Run, Any, str) -> None
-        """Errors of other parts of the server count as soon as the migrator is seen to be still at work after them."""
+        """Errors of other components count once a later line shows that the migration was still running."""
         if MIGRATOR not in found.group("source"):
             if found.group("level") in FAILED:
                 self._held.append(line)
@@ -163,36 +163,35 @@ class MigrationLog(object):
             self._current.databases.add(database.group(1))
 
 
-class WholeLog(MigrationLog):
-    """The log with what was put away: at midnight the server renames the file to PATH.001 or the next free number, and begins anew.
+class RotatingLog(MigrationLog):
+    """The log and its rotated files. At midnight the server renames it to PATH.001 or the next free number.
 
-    What was not written to since a day before the first of the markers below data_dir is passed over; without any, since a day before the
-    last line.
+    Files that end more than a day before the first marker (without one, before the last line) are skipped.
     """
 
     def __init__(self, path, data_dir):
         # type: (str, str) -> None
-        super(WholeLog, self).__init__(path)
+        super(RotatingLog, self).__init__(path)
         self._since = _first_marker(path, data_dir) - DAY
         self._done = set()  # type: Set[Tuple[float, str]]
 
     def update(self):
         # type: () -> None
-        """A file that is put away is read to its end from where it was left; then the new one from its beginning."""
+        """Read the rest of each rotated file, then the current one."""
         current = self.path
-        for one in self._put_away():
+        for one in self._rotated_files():
             self.path = one[1]
-            super(WholeLog, self).update()
+            super(RotatingLog, self).update()
             self._position = 0
             self._done.add(one)
         self.path = current
-        super(WholeLog, self).update()
+        super(RotatingLog, self).update()
 
-    def _put_away(self):
+    def _rotated_files(self):
         # type: () -> List[Tuple[float, str]]
-        """Time of the last line and path of what was not read to its end yet, oldest first."""
-        folder, name = os.path.split(local(self.path))
-        paths = [os.path.join(folder, one) for one in listed(folder) if one.startswith(name) and PUT_AWAY.match(one[len(name) :])]
+        """Return modification time and path of the unread rotated files, oldest first."""
+        directory, name = os.path.split(local(self.path))
+        paths = [os.path.join(directory, one) for one in listed(directory) if one.startswith(name) and PUT_AWAY.match(one[len(name) :])]
         found = [(status(path, True), path) for path in paths]
         times = [(one.st_mtime, path) for one, path in found if one and one.st_mtime >= self._since]
         return sorted(set(times) - self._done)
@@ -200,8 +199,8 @@ class WholeLog(MigrationLog):
 
 def _first_marker(path, data_dir):
     # type: (str, str) -> float
-    """When the first shard was marked, in seconds since 1970; without a marker the time of the log's last line, without a log 0."""
-    folder = os.path.join(local(data_dir), "db", OLD)
-    shards = [os.path.join(folder, name) for name in listed(folder)]
+    """Return the Unix time of the first marker, else of the log's last line, else 0."""
+    directory = os.path.join(local(data_dir), "db", OLD)
+    shards = [os.path.join(directory, name) for name in listed(directory)]
     paths = [local(path)] + [os.path.join(shard, MARKER) for shard in shards if os.path.isdir(shard)]
     return min([found.st_mtime for found in (status(one, True) for one in paths) if found] or [0])

@@ -2,15 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Removes the shard folders of InfluxDB 0.7 that 0.8 has migrated.
+"""Removes the 0.7 shards that InfluxDB 0.8 has migrated.
 
-A folder that is half removed, and has lost its marker first, would be a damaged shard that is still to be migrated. So each is moved
-out of the server's sight by one rename, and removed there:
-
-    DATA/db/shard_db/00001             a shard of 0.7
-    DATA/db/shard_db.migrated/00001    on its way out; what an interrupted removal left here is removed by the next one
-
-From the highest down, as the server migrates them: by the lowest the log tells that the migration is over.
+A half-removed shard without its marker would look unmigrated and damaged. Each shard is therefore renamed from db/shard_db to
+db/shard_db.migrated and removed there; the next run removes any leftovers. The lowest shard goes last, because it identifies the end
+of the migration in the log.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,8 +18,9 @@ import shutil
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import WholeLog
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import OLD, Storage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -33,18 +30,18 @@ except ImportError:  # Python 2.7 on the node has no typing
 ASIDE = ".migrated"
 SHOWN = 5
 DATA_FILES = (".log", ".ldb", ".sst", ".mdb")
-"""How the files end that hold points, of all engines. In a shard without any they are empty or not there."""
+"""Suffixes of the files that hold points, for all storage engines."""
 
 REMEDIES = {
-    "raft-missing": "put the folder raft of 0.7 back from the backup, remove every file MIGRATED, and migrate anew",
+    "raft-missing": "restore 0.7's raft directory from the backup, remove every MIGRATED file, and migrate again",
     "migrating": "wait until it is over (influxdb_migrate_data), then run again",
-    "unmarked": "migrate them first (influxdb_migrate_data); take away what is no shard",
+    "unmarked": "migrate them first (influxdb_migrate_data), and move away directories that are not shards",
     "not-migrated": (
-        "compare the data with that of 0.7 (influxdb_legacy_fingerprint); where it is not equal, remove the files MIGRATED of these "
-        "shards and migrate them anew, where it is, remove the folders by hand"
+        "compare the data with that of 0.7 (influxdb_legacy_fingerprint). If it differs, remove the MIGRATED files of these "
+        "shards and migrate again; otherwise remove the directories manually"
     ),
-    "place": "remove the folders by hand, and what they are links to",
-    "not-removed": "run as root, look for files that must not be changed (lsattr), and check the disk below it; then run again",
+    "place": "remove the directories and their link targets manually",
+    "not-removed": "run as root, check for immutable files (lsattr) and disk errors, then run again",
 }
 
 
@@ -53,10 +50,10 @@ class MigratedShards(object):
 
     def __init__(self, data_dir, log_file):
         # type: (str, str) -> None
-        """The log is read before the markers, as they follow its lines. Raises FleetError where something cannot be read."""
+        """Read the log before the markers, which are written after its lines."""
         self._data_dir = data_dir
         self._storage = Storage(data_dir)
-        self._log = WholeLog(log_file, data_dir)
+        self._log = RotatingLog(log_file, data_dir)
         self._log.update()
         self._shards = self._storage.old_shards()
         self._folder = os.path.realpath(os.path.join(local(data_dir), "db", OLD))
@@ -66,7 +63,7 @@ class MigratedShards(object):
 
     def look(self):
         # type: () -> Dict[str, Any]
-        """What can be removed, and why it must not be: reason and refusal are None where it may."""
+        """Return the removable shards. reason and refusal are None if removal is safe."""
         try:
             self._refuse()
             reason = refusal = None
@@ -78,14 +75,14 @@ class MigratedShards(object):
 
     def remove(self, check_mode):
         # type: (bool) -> Dict[str, Any]
-        """Remove all of them, or say so. Raises FleetError, before anything is changed where one of them must not be removed."""
+        """Remove all migrated shards, or raise FleetError before any change if one is unsafe to remove."""
         self._refuse()
         due = self._due()
         return self._result(bool(due), [] if check_mode else self._remove(due))
 
     def _due(self):
         # type: () -> List[Dict[str, Any]]
-        """What is on its way out already, then the others."""
+        """Return the leftovers of an interrupted removal, then the other shards."""
         return self._left + [shard for shard in reversed(self._shards) if shard["marked"]]
 
     def _result(self, changed, removed):
@@ -121,15 +118,15 @@ class MigratedShards(object):
     def _remove_one(self, path):
         # type: (str) -> None
         place = os.path.join(self._aside, os.path.basename(path))
-        self._close_aside()
+        self._restrict_to_root()
         if path != place:
             os.rename(path, place)
         self._touched = True
         shutil.rmtree(place)
 
-    def _close_aside(self):
+    def _restrict_to_root(self):
         # type: () -> None
-        """Nobody but root comes to what is on its way out, so that nobody puts a link there while it is removed."""
+        """Restrict the directory to root, so that no symlink can be planted during the removal."""
         if not os.path.isdir(self._aside):
             os.mkdir(self._aside)
         os.chown(self._aside, os.geteuid(), -1)
@@ -139,28 +136,28 @@ class MigratedShards(object):
 
     def _refuse(self):
         # type: () -> None
-        """Where there is nothing to remove, there is nothing to refuse."""
+        """Raise FleetError if removal is unsafe."""
         if self._shards or self._left:
             self._refuse_raft()
             self._refuse_migration()
             self._refuse_log()
             self._refuse_nothing_new()
-            self._refuse_place()
+            self._refuse_links_and_mounts()
 
     def _refuse_raft(self):
         # type: () -> None
         if not self._storage.has_raft():
             raise _failure(
                 "raft-missing",
-                "There is nothing in {0}/raft".format(self._data_dir),
+                "{0}/raft is empty".format(self._data_dir),
                 "the databases: without them the server marks every shard and migrates none",
             )
 
     def _refuse_migration(self):
         # type: () -> None
         unmarked = [shard["id"] for shard in self._shards if not shard["marked"]]
-        if self._log.is_at_work({shard["id"]: shard["marked"] for shard in self._shards}):
-            raise _failure("migrating", "By {0} a migration runs".format(self._log.path), "none, or one that is over")
+        if self._log.is_running({shard["id"]: shard["marked"] for shard in self._shards}):
+            raise _failure("migrating", "{0} shows a running migration".format(self._log.path), "a finished migration")
         if unmarked:
             raise _failure(
                 "unmarked",
@@ -171,45 +168,45 @@ class MigratedShards(object):
 
     def _refuse_log(self):
         # type: () -> None
-        """A marker is set whatever went wrong. What the log does not tell any more cannot be judged by it."""
+        """The server marks failed shards too. Shards that the log no longer covers are not checked."""
         attempts = self._log.attempts
         names = [shard["id"] for shard in self._shards if shard["id"] in attempts]
         wrong = [name for name in names if attempts[name].errors or not attempts[name].databases]
         if wrong:
             raise _failure(
                 "not-migrated",
-                "By {0} {1} were marked with errors, or without a database".format(self._log.path, _some(wrong)),
+                "{0} shows errors or no database for the marked {1}".format(self._log.path, _some(wrong)),
                 "a migration without errors, with a line Done migrating for each database",
             )
 
     def _refuse_nothing_new(self):
         # type: () -> None
-        """The server makes an empty new shard with the number of every old one; points go to others."""
+        """The server creates an empty new shard for each old id, so only shards with data count."""
         old = [shard for shard in self._shards if _has_data(shard)]
         numbers = {shard["id"] for shard in self._shards + self._left}
         if old and not any(_has_data(shard) for shard in self._storage.new_shards() if shard["id"] not in numbers):
             raise _failure(
                 "not-migrated",
-                "{0} shards of 0.7 hold data, and no shard of 0.8 does".format(len(old)),
+                "There is data in {0} of 0.7, but in no shard of 0.8".format(plural(len(old), "shard")),
                 "the data in {0}/db/shard_db_v2, unless all of it went to other nodes of the cluster".format(self._data_dir),
             )
 
-    def _refuse_place(self):
+    def _refuse_links_and_mounts(self):
         # type: () -> None
-        """A rename leads to no other file system, and a link is not what it points to."""
+        """A rename cannot cross file systems, and would move a symlink without its target."""
         paths = [self._folder] + [local(shard["path"]) for shard in self._shards]
         links = [path for path in paths + [self._aside] if os.path.islink(path)]
         mounts = [path for path in paths if os.path.ismount(path)]
         if links:
-            raise _failure("place", "These are links: {0}".format(_some(links)), "folders")
+            raise _failure("place", "These are links: {0}".format(_some(links)), "directories")
         if mounts:
-            raise _failure("place", "These are file systems of their own: {0}".format(_some(mounts)), "folders of one file system")
+            raise _failure("place", "These are mount points: {0}".format(_some(mounts)), "directories on one file system")
 
 
-def _folders(folder):
+def _folders(directory):
     # type: (str) -> List[str]
-    """The folders in a folder, highest first. Links are none."""
-    paths = [os.path.join(folder, name) for name in reversed(listed(folder))]
+    """Return the subdirectories in descending order, without symlinks."""
+    paths = [os.path.join(directory, name) for name in reversed(listed(directory))]
     return [path for path in paths if os.path.isdir(path) and not os.path.islink(path)]
 
 
@@ -223,10 +220,10 @@ def _has_data(shard):
     return any(size and name.endswith(DATA_FILES) for name, size in _files(local(shard["path"])))
 
 
-def _files(folder):
+def _files(directory):
     # type: (str) -> Iterator[Tuple[str, int]]
-    """Name and size of each file in a folder, of which a running server may remove some meanwhile."""
-    for where, _folders_in_it, names in os.walk(folder):
+    """Return name and size of each file. A running server may remove files meanwhile."""
+    for where, _folders_in_it, names in os.walk(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
             if found:

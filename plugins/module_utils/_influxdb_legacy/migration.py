@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Has an InfluxDB 0.8 server migrate the shards of 0.7, and believes that it did on proof only.
+"""Runs and verifies InfluxDB 0.8's migration of the 0.7 shards.
 
-The server answers 202, and works in the background. It marks every shard that it came through, even if it could not read or write
-series of it, and even if it knows no database at all, because its raft folder is missing. So a marker counts only together with the log.
-Whether a migration runs is told by nothing but the attempt to start another, which with all shards marked passes over them at once.
+The server responds with 202 and works in the background. It marks every shard that it visits, even after errors or without a raft
+directory, so a marker counts only together with the log. The only way to query the status is to start another migration, which skips
+marked shards.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,8 +20,9 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import WholeLog
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -47,31 +48,31 @@ MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
 PAUSE = re.compile(u"^(?:0|(?:[0-9]+(?:\\.[0-9]*)?(?:ns|us|ms|s|m|h))+)$")
 
 REMEDIES = {
-    "unmarked": "correct what the errors name, then run again: what is marked is passed over, and the rest is migrated from its beginning",
+    "unmarked": "fix the errors and run again; marked shards are skipped",
     "log-errors": (
-        "correct what they name, remove the file MIGRATED of these shards, and run again: they are migrated anew, which does no harm"
+        "fix the errors, remove the MIGRATED files of these shards, and run again; migrating twice is safe"
     ),
     "raft-missing": (
-        "stop the server, put the folder raft of 0.7 back from the backup, remove every file MIGRATED, start the server and run again"
+        "stop the server, restore 0.7's raft directory from the backup, remove every MIGRATED file, start the server and run again"
     ),
     "log-missing": (
-        "set log_file to a log that has all of it, written with level info in [logging]; if there is none, remove the files MIGRATED "
-        "of these shards and run again, which does no harm"
+        "set log_file to a complete log at level info; if there is none, remove the MIGRATED files "
+        "of these shards and run again; migrating twice is safe"
     ),
     "not-started": "check that log_file and data_dir are those of this server, then run again",
-    "interrupted": "see why the server was started again, then run again: what is marked is passed over",
-    "limit": "run again, which joins the migration that runs; or raise limit, or lower pause",
+    "interrupted": "find out why the server restarted, then run again; marked shards are skipped",
+    "limit": "run again to keep waiting, or raise limit, or lower pause",
 }
 
 
 def go_duration(text):
     # type: (str) -> str
-    """A duration as Go reads it. The vendor's page says u, which the server does not take: us is meant."""
+    """Validate a Go duration. The vendor's guide uses the unit u, which the server rejects, so it becomes us."""
     found = MICRO.sub(u"us", to_text(text))
     if not PAUSE.match(found):
         raise FleetError(
             "pause is {0!r}".format(to_native(text)),
-            "a duration of Go: numbers with the units ns, us, ms, s, m and h, such as 0s, 100ms or 1m30s",
+            "a Go duration: numbers with the units ns, us, ms, s, m and h, such as 0s, 100ms or 1m30s",
             "correct pause",
             reason="pause",
         )
@@ -80,13 +81,13 @@ def go_duration(text):
 
 def too_late(limit, done, total):
     # type: (float, int, int) -> FleetError
-    """The failure of a migration that is not over after limit seconds, with the shards that are done, and all of them."""
+    """Return the error for a migration that exceeds limit seconds."""
     found = "After {0:.0f} seconds {1} of {2} shards are migrated".format(limit, done, total)
     return _failure("limit", found, "all of them by then")
 
 
 class Migration(object):
-    """The migration of one node, by its API, its folders and its log. Every node of a cluster has to migrate its own shards."""
+    """The migration of one node. Each cluster member migrates its own shards."""
 
     def __init__(self, client, params, clock, sleep):
         # type: (Any, Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> None
@@ -105,11 +106,11 @@ class Migration(object):
         self._marks = self._storage.marks()
         self._marked_before = self._marked()
         self._bytes = {shard["id"]: shard["bytes"] for shard in self._storage.old_shards()}
-        self._log = WholeLog(params["log_file"], params["data_dir"])
+        self._log = RotatingLog(params["log_file"], params["data_dir"])
 
     def ensure(self, limit, check_mode):
         # type: (float, bool) -> Dict[str, Any]
-        """Bring every shard of 0.7 to where it is migrated, and prove it. limit: seconds. A failure tells how far it came, too."""
+        """Migrate and verify every 0.7 shard within limit seconds. A failure includes the progress."""
         try:
             return self._ensure(limit, check_mode)
         except FleetError as error:
@@ -123,18 +124,18 @@ class Migration(object):
         self._log.update()
         due = bool(self._unmarked())
         if self._may_start or not due:
-            self._prove()
+            self._verify()
         if due:
             self._refuse_log()
         if due and not check_mode:
             self.start()
             self.wait(limit)
-            self._prove()
+            self._verify()
         return self._result(due)
 
     def start(self):
         # type: () -> None
-        """Start the migration, or join the one that runs. Where it must not be started, the log tells whether one runs."""
+        """Start or join the migration. If starting is not allowed, the log shows whether one is running."""
         self._began = self._clock()
         if not self._may_start:
             self._started = False
@@ -169,11 +170,11 @@ class Migration(object):
         }
         return dict(counted, **speed(before, done, total, self._clock() - self._began))
 
-    # How far it is
+    # Progress
 
     def _is_over(self):
         # type: () -> bool
-        """The log is read before the markers, so that what it shows as passed is marked by then, if it ever will be."""
+        """Read the log first, so that every shard that it shows as finished already has its marker."""
         self._client.version()
         self._log.update()
         self._marks = self._storage.marks()
@@ -217,57 +218,57 @@ class Migration(object):
         if version not in RELEASES:
             raise FleetError(
                 "The server is InfluxDB {0}, which does not migrate".format(version),
-                "0.8.0 to 0.8.3: the migration came with 0.8.0 and was taken out of 0.8.4",
-                "install 0.8.3, migrate, and go on to a later release after that",
+                "0.8.0 to 0.8.3; 0.8.4 removed the migration",
+                "install 0.8.3, migrate, then upgrade further",
                 reason="release",
                 version=version,
             )
 
     def _refuse_raft(self):
         # type: () -> None
-        """A server that finds no raft folder makes an empty one: then it knows no database."""
+        """A server without a raft directory creates an empty one, and then has no databases."""
         found = ""
         if not self._storage.has_raft():
-            found = "There is nothing in {0}/raft".format(self._data_dir)
+            found = "{0}/raft is empty".format(self._data_dir)
         else:
             known = self._client.databases()
             missing = sorted(set(self._databases) - set(known))
             if self._marks and not known:
-                found = "The server knows no database, and there are {0} shards of 0.7".format(len(self._marks))
+                found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
             elif missing:
                 found = "The server does not know {0}".format(some(missing, SHOWN))
         if found:
-            raise _failure("raft-missing", found, "the databases of 0.7: others are not migrated, and marked all the same")
+            raise _failure("raft-missing", found, "all databases of 0.7, because shards are marked even if some are skipped")
 
     def _refuse_log(self):
         # type: () -> None
-        """Before the start: without a log there would be no proof in the end."""
+        """Require a log before the start, because the verification needs it."""
         if not self._log.tells:
             found = "{0} has no line of level INFO" if self._log.exists else "There is no log {0}"
-            raise _failure("log-missing", found.format(self._log.path), "the log of the server, which alone tells of errors")
+            raise _failure("log-missing", found.format(self._log.path), "the server's log, the only record of migration errors")
 
     def _refuse_lost(self):
         # type: () -> None
-        """Nobody is at work on what is not marked."""
+        """Fail if shards are unmarked and no migration is running."""
         if self._log.begun < self._awaited:
             if self._clock() - self._began > START_LIMIT:
                 raise _failure(
                     "not-started",
-                    "The server took the request, and {0} shows no migration".format(self._log.path),
+                    "The server accepted the request, but {0} shows no migration".format(self._log.path),
                     "a line Starting Migration within {0:.0f} seconds".format(START_LIMIT),
                 )
         elif self._log.run is None:
             raise _failure(
                 "interrupted",
                 "{0} shows no migration since the server was started, and {1}".format(self._log.path, self._counted()),
-                "a server that runs on",
+                "no restart during the migration",
             )
         elif self._log.has_ended(self._marks):
-            raise self._left_out(self._unmarked(), self._log.run.errors)
+            raise self._unmarked_error(self._unmarked(), self._log.run.errors)
 
-    def _left_out(self, unmarked, errors):
+    def _unmarked_error(self, unmarked, errors):
         # type: (List[str], List[str]) -> FleetError
-        """The run came to the last shard and left some without a marker, or could not begin with any."""
+        """Return the error for a migration that ended with unmarked shards."""
         lines = errors + self._errors(unmarked)
         return _failure(
             "unmarked",
@@ -277,22 +278,22 @@ class Migration(object):
             lines=lines,
         )
 
-    def _prove(self):
+    def _verify(self):
         # type: () -> None
-        """Of every shard that is marked: the log has its migration, which came through some database, and without an error."""
+        """Require, for every marked shard, a logged migration of at least one database without errors."""
         marked = self._marked()
         unlogged = [name for name in marked if name not in self._log.attempts]
         if unlogged:
             raise _failure(
                 "log-missing",
-                "{0} says nothing of the migration of {1}, which are marked".format(self._log.path, some(unlogged, SHOWN)),
-                "the log since the migration began: a marker alone proves nothing",
+                "{0} does not show the migration of the marked {1}".format(self._log.path, some(unlogged, SHOWN)),
+                "the log since the migration began, because a marker alone is not reliable",
             )
         empty = [name for name in marked if not self._log.attempts[name].databases]
         if empty:
             raise _failure(
                 "raft-missing",
-                "The server marked {0} without migrating anything, as it knew no database then".format(some(empty, SHOWN)),
+                "The server marked {0} without migrating anything, because it had no databases".format(some(empty, SHOWN)),
                 "a line Done migrating for each database",
             )
         failed = [name for name in marked if self._log.attempts[name].errors]
@@ -300,8 +301,8 @@ class Migration(object):
             lines = self._errors(failed)
             raise _failure(
                 "log-errors",
-                "The log has {0} errors of the migration of {1}{2}".format(len(lines), some(failed, SHOWN), _lines(lines)),
-                "none: the server marks a shard all the same",
+                "The log has {0} in the migration of {1}{2}".format(plural(len(lines), "error"), some(failed, SHOWN), _lines(lines)),
+                "no errors, because the server also marks failed shards",
                 lines=lines,
             )
 

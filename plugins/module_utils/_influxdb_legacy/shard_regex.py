@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Regular expressions of shard spaces: those that the server would misread, and how two of them stand to each other.
+"""Validates and compares the regular expressions of shard spaces.
 
-The server looks for a match anywhere in the name of a series, and divides what is written as /text/, /text/i or text. Only what consists
-of characters, dots and plain classes, with or without an anchor, can be compared; of all others nothing is claimed.
+The server accepts /text/, /text/i and text, and matches anywhere in a series name. Only expressions of literals, dots, simple classes
+and anchors can be compared.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,10 +24,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NOT_OF_GO = re.compile(r"\(\?(?:[=!(#]|<[=!]|P=)|\\[1-9Z]")
-"""Look-arounds, conditions, comments and references back, which Python knows and Go does not."""
-ONLY_OF_GO = re.compile(r"\\[pPQECz]|\[\[:|\(\?[a-zA-Z]*[U-]|.\(\?[a-zA-Z]+\)")
-"""What only the server can judge."""
+UNSUPPORTED_IN_GO = re.compile(r"\(\?(?:[=!(#]|<[=!]|P=)|\\[1-9Z]")
+"""Look-arounds, conditionals, comments and backreferences, which Python supports and Go does not."""
+GO_ONLY = re.compile(r"\\[pPQECz]|\[\[:|\(\?[a-zA-Z]*[U-]|.\(\?[a-zA-Z]+\)")
+"""Go syntax that Python cannot validate."""
 
 TOKEN = re.compile(
     r"(?P<gap>\.\*)|(?P<any>\.)|(?P<start>\^)|(?P<end>\$)|\\(?P<escaped>[^\w\s])|(?P<plain>[^\\.*+?^$()\[\]{}|])"
@@ -37,7 +37,7 @@ TOKEN = re.compile(
 ALL = re.compile(r"^\^?\.[*+]\$?$|^\^?\.$")
 
 Shape = collections.namedtuple("Shape", ["start", "sets", "end"])
-"""A match is a row of characters, each of a set of code points (None: any), bound to the start or the end of the name, or not."""
+"""A sequence of code point sets (None: any), optionally anchored at either end."""
 
 EVERYTHING = Shape(False, (), False)
 
@@ -51,25 +51,25 @@ def parts_of(regex):
     return (text[1:-2], True) if text.endswith(u"/i") else (text[1:-1], False)
 
 
-def in_question(regex):
+def query_regex(regex):
     # type: (str) -> str
-    """The expression as a question to the server has it: between slashes."""
+    """Return the expression between slashes, for a query."""
     pattern, ignores_case = parts_of(regex)
     return u"/{0}/{1}".format(re.sub(r"\\?/", r"\\/", pattern), u"i" * ignores_case)
 
 
 def check_regex(regex):
     # type: (str) -> None
-    """Refuse what is bad, or what the server would read otherwise."""
+    """Reject an expression that is invalid or that the server would misread."""
     text = to_text(regex)
     if text.startswith(u"/") and (len(text) < 2 or text == u"/i" or not text.endswith((u"/", u"/i"))):
         raise _bad(regex, "it begins with a slash and does not end with / or /i, so that the server would cut off its end")
     pattern = parts_of(regex)[0]
     if not pattern:
         raise _bad(regex, "it is empty")
-    if NOT_OF_GO.search(pattern):
-        raise _bad(regex, "Go, in which the server is written, knows no look-arounds, conditions, comments and references back")
-    if not ONLY_OF_GO.search(pattern):
+    if UNSUPPORTED_IN_GO.search(pattern):
+        raise _bad(regex, "Go does not support look-arounds, conditionals, comments or backreferences")
+    if not GO_ONLY.search(pattern):
         try:
             re.compile(pattern)
         except re.error as error:
@@ -79,7 +79,7 @@ def check_regex(regex):
 def _bad(regex, why):
     # type: (str, str) -> FleetError
     return FleetError(
-        "The regex {0!r} will not do: {1}".format(to_native(regex), why),
+        "The regex {0!r} is invalid: {1}".format(to_native(regex), why),
         "a regular expression of Go (RE2), such as /^[A-Z].*/, or /.*/ for every series",
         "correct regex",
         reason="regex",
@@ -88,7 +88,7 @@ def _bad(regex, why):
 
 def relation(first, second):
     # type: (str, str) -> str
-    """What the first has to do with what the second matches: same, covers, within, overlaps, disjoint or unknown."""
+    """Return how the first expression relates to the second: same, covers, within, overlaps, disjoint or unknown."""
     if parts_of(first) == parts_of(second):
         return "same"
     left, right = shape(first), shape(second)
@@ -96,7 +96,7 @@ def relation(first, second):
         return "same" if left == right else "covers" if left == EVERYTHING else "within"
     if left is None or right is None:
         return "unknown"
-    if not _can_meet(left, right):
+    if not _intersect(left, right):
         return "disjoint"
     covers, within = _covers(left, right), _covers(right, left)
     if covers:
@@ -108,7 +108,7 @@ def relation(first, second):
 
 def shape(regex):
     # type: (str) -> Optional[Shape]
-    """None where the expression has other parts than those that can be compared."""
+    """Parse an expression. Return None if it cannot be compared."""
     pattern, ignore_case = parts_of(regex)
     if ALL.match(pattern):
         return EVERYTHING
@@ -158,19 +158,19 @@ def _points(kind, text, ignore_case):
 
 def _covers(one, two):
     # type: (Shape, Shape) -> Optional[bool]
-    """Does the first match all that the second matches? None: cannot be told."""
+    """Return whether the first matches everything that the second does; None if unknown."""
     if (one.start and not two.start) or (one.end and not two.end):
         return False
     if any(_fits(one, two, place, _within) for place in _places(one, len(two.sets))):
         return True
-    # Unbound, it could still be found in every name: wherever a name of several possible ones lacks it, others may not.
+    # An unanchored expression might still match every name, at different offsets.
     is_plain = all(two.sets) and all(len(points) == 1 for points in two.sets) and all(one.sets)
     return False if one.start or one.end or is_plain else None
 
 
-def _can_meet(one, two):
+def _intersect(one, two):
     # type: (Shape, Shape) -> bool
-    """Is there a name that both match?"""
+    """Return whether some name matches both."""
     for bound, other in ((one, two), (two, one)):
         if bound.start and bound.end:
             return any(_fits(other, bound, place, _share) for place in _places(other, len(bound.sets)))
@@ -181,7 +181,7 @@ def _can_meet(one, two):
 
 def _places(inner, length):
     # type: (Shape, int) -> List[int]
-    """Where the row of one may begin in a row of this length, as it is bound to start and end."""
+    """Return the offsets that a shape's anchors allow in a sequence of this length."""
     last = length - len(inner.sets)
     return [place for place in range(last + 1) if not (inner.start and place) and not (inner.end and place != last)]
 

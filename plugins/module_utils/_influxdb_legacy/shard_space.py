@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shard spaces of InfluxDB 0.8: what one should be, whether it is, and what is wrong with several of them.
+"""Manages and checks the shard spaces of InfluxDB 0.8.
 
-A series goes to the first space of its database whose regular expression finds something in its name. The space that was created last
-comes first. Where none does, the server creates a space "default" for everything, which then comes before all others.
+A series goes to the first space whose regular expression matches its name, and the newest space comes first. If none matches, the
+server creates a catch-all space "default", which then shadows all others.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -33,6 +33,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
     relation,
     shape,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -67,7 +68,7 @@ MICROSECONDS = {
 
 def duration(text, option):
     # type: (str, str) -> Fraction
-    """The microseconds of a duration. What the server takes for nanoseconds, or falls over, is refused."""
+    """Return a duration in microseconds. Reject values that the server reads as nanoseconds or crashes on."""
     found = DURATION.match(to_native(text))
     if not found or not Fraction(found.group(1)):
         raise FleetError(
@@ -101,7 +102,7 @@ def to_server(space):
 
 def meaning(space):
     # type: (Dict[str, Any]) -> Tuple[Any, ...]
-    """What two ways to write one space have in common: 7d is 168h, cpu is /cpu/."""
+    """Normalize a space for comparison: 7d equals 168h, and cpu equals /cpu/."""
     return (
         parts_of(space["regex"]),
         _understood(retention, space["retention_policy"]),
@@ -113,13 +114,13 @@ def meaning(space):
 
 def same_length(spaces):
     # type: (List[Dict[str, Any]]) -> bool
-    """Are the shards of these spaces of one length? If not, 0.8 finds for a question about series of several not all that is there."""
+    """Return whether the spaces have one shard duration. If not, queries across them miss shards."""
     return len({_understood(shard_duration, space["shard_duration"]) for space in spaces}) < 2
 
 
 def _understood(function, text):
     # type: (Callable[[str], Optional[Fraction]], str) -> Any
-    """The text itself where the server keeps what is refused here, such as a number without a unit."""
+    """Parse a value, or return its text if the server stores one that is rejected here."""
     try:
         return function(text)
     except FleetError:
@@ -141,7 +142,7 @@ class ShardSpace(object):
 
     def present(self, values, check_mode):
         # type: (Dict[str, Any], bool) -> Dict[str, Any]
-        """values: those that are given; others stay as they are, or are the server's for a new space."""
+        """Create or update the space. Omitted values stay unchanged, or get the server's defaults."""
         before = self._find()
         after = {database: self._wanted(database, before.get(database), values) for database in self._databases}
         differing = [database for database in self._databases if after[database] is not before.get(database)]
@@ -169,13 +170,13 @@ class ShardSpace(object):
 
     def _wanted(self, database, before, values):
         # type: (str, Optional[Dict[str, Any]], Dict[str, Any]) -> Dict[str, Any]
-        """The space as it is, where that means what it is to be."""
+        """Return the requested space, or the existing one if it is equivalent."""
         wanted = dict(before or dict(DEFAULTS, regex=""), name=self._name, database=database, **values)
         return before if before and meaning(before) == meaning(wanted) else wanted
 
     def _find(self):
         # type: () -> Dict[str, Dict[str, Any]]
-        """The spaces that are there, by database."""
+        """Return the existing spaces by database."""
         there = [from_server(one) for one in self._client.spaces() if one["name"] == self._name]
         return {space["database"]: space for space in there if space["database"] in self._databases}
 
@@ -190,15 +191,15 @@ class ShardSpace(object):
 
     def _seen(self, wanted):
         # type: (Dict[str, Dict[str, Any]]) -> Dict[str, Dict[str, Any]]
-        """The spaces as the server shows them after a change."""
+        """Read the spaces back after a change."""
         found = self._find()
         for database in self._databases:
             there, expected = found.get(database), wanted.get(database)
             if (there and meaning(there)) != (expected and meaning(expected)):
                 raise FleetError(
-                    "The server took the change of the shard space {0}, and shows {1}".format(self._of(database), _shown(there)),
+                    "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(there)),
                     _shown(expected),
-                    "see the log of the server, and whether somebody else changes its shard spaces",
+                    "check the server's log, and whether another client changes its shard spaces",
                     reason="no-effect",
                 )
         return found
@@ -211,7 +212,7 @@ class ShardSpace(object):
 
     def _refuse(self, spaces):
         # type: (List[Dict[str, Any]]) -> None
-        """What the server would take and do otherwise, or answer with an error that says little."""
+        """Reject values that the server would misread or reject with an unclear error."""
         there = self._client.databases()
         for space in spaces:
             _refuse_unknown(there, space["database"])
@@ -221,20 +222,20 @@ class ShardSpace(object):
             for name in ("replication_factor", "split"):
                 if space[name] < 1:
                     raise FleetError(
-                        "{0} is {1}, which the server takes for 1".format(name, space[name]),
+                        "{0} is {1}, which the server treats as 1".format(name, space[name]),
                         "1 or more",
                         "correct it",
                         reason=name.replace("_", "-"),
                     )
-        self._refuse_copies(max(space["replication_factor"] for space in spaces))
+        self._refuse_replicas(max(space["replication_factor"] for space in spaces))
 
-    def _refuse_copies(self, wanted):
+    def _refuse_replicas(self, wanted):
         # type: (int) -> None
         servers = len(self._client.servers()) if wanted > 1 else 1
         if wanted > servers:
             raise FleetError(
-                "replication_factor is {0}, and the cluster has {1} server{2}".format(wanted, servers, "s" * (servers != 1)),
-                "no more copies than servers",
+                "replication_factor is {0}, and the cluster has {1}".format(wanted, plural(servers, "server")),
+                "no more replicas than servers",
                 "lower it, or bring the other servers into the cluster first",
                 reason="replication-factor",
             )
@@ -245,7 +246,7 @@ class ShardSpace(object):
             raise FleetError(
                 "InfluxDB {0} cannot change the shard space {1}".format(self._version, to_native(self._name)),
                 "0.8.2 or 0.8.3",
-                "use 0.8.3; to remove the space and create it anew destroys its data",
+                "use 0.8.3; removing and recreating the space destroys its data",
                 reason="release",
                 version=self._version,
             )
@@ -256,8 +257,8 @@ class ShardSpace(object):
         if holding and not force:
             shards = len(holding)
             raise FleetError(
-                "The shard space {0} holds {1} shard{2}".format(self._of(*sorted(set(holding))), shards, "s" * (shards != 1)),
-                "an empty space, because their data goes with it",
+                "The shard space {0} holds {1}".format(self._of(*sorted(set(holding))), plural(shards, "shard")),
+                "an empty space, because removal destroys its data",
                 "set force if that data is to be destroyed",
                 reason="data",
                 shards=shards,
@@ -303,7 +304,7 @@ def ordered(found):
 
 def findings(spaces, databases, data_age):
     # type: (List[Dict[str, Any]], List[str], Optional[str]) -> List[Dict[str, Any]]
-    """What is wrong with the spaces of some databases, and what cannot be told. data_age: how old the oldest data is."""
+    """Return the problems of the databases' spaces. data_age: the age of the oldest data."""
     age = duration(data_age, "data_age") if data_age else None
     result = []  # type: List[Dict[str, Any]]
     for database in databases:
@@ -316,7 +317,7 @@ def findings(spaces, databases, data_age):
 
 def _reach(earlier, space):
     # type: (List[Dict[str, Any]], Dict[str, Any]) -> List[Dict[str, Any]]
-    """How the spaces that are evaluated before one limit it. The first that leaves it nothing ends the search."""
+    """Report the earlier spaces that shadow this one, up to the first that shadows it completely."""
     result = []
     for other in earlier:
         found = relation(other["regex"], space["regex"])
@@ -337,9 +338,9 @@ def _reach(earlier, space):
 
 
 WORDS = {
-    "within": ("overlap", "info", "what {1} matches goes there, and not to {0}, which matches that too: {1} comes first"),
+    "within": ("overlap", "info", "series that match {1} go there instead of to {0}, because {1} comes first"),
     "overlaps": ("overlap", "warning", "a series that both match goes to {1}, which comes before {0}"),
-    "unknown": ("unknown", "info", "whether {1} takes series from {0}, which comes after it, cannot be told"),
+    "unknown": ("unknown", "info", "it is unknown whether {1} takes series from {0}, which comes after it"),
 }
 
 
@@ -360,7 +361,7 @@ def _expiry(space, age):
     kept = _understood(retention, space["retention_policy"])
     if age is None or not isinstance(kept, Fraction) or kept >= age:
         return []
-    words = "{{0}} keeps data for {0}: what is older goes some minutes after it was migrated".format(space["retention_policy"])
+    words = "{{0}} keeps data for {0}: older data is deleted minutes after its migration".format(space["retention_policy"])
     return [_finding("expires", "error", space, None, words)]
 
 
@@ -369,7 +370,7 @@ def _lengths(spaces):
     if same_length(spaces):
         return []
     other = next(space for space in spaces if not same_length([space, spaces[-1]]))
-    words = "shards of {{0}} last {0}, those of {{1}} {1}: a question for series of both and a range of time misses whole shards"
+    words = "shards of {{0}} last {0}, those of {{1}} {1}: a time range query across both misses whole shards"
     lengths = [space["shard_duration"] or DEFAULTS["shard_duration"] for space in (spaces[-1], other)]
     return [_finding("lengths", "warning", spaces[-1], other, words.format(*lengths))]
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What lies in the folders of an InfluxDB 0.7 or 0.8 server.
+"""Reads the data directory of an InfluxDB 0.7 or 0.8 server.
 
     DATA/raft                          databases, users, shards; without it the server knows none of them
     DATA/db/shard_db/00001             a shard of 0.7 (LevelDB)
@@ -44,7 +44,7 @@ DONE = b"done.\n"
 
 
 class Storage(object):
-    """The folders below data_dir."""
+    """The directories below data_dir."""
 
     def __init__(self, data_dir):
         # type: (str) -> None
@@ -52,7 +52,7 @@ class Storage(object):
 
     def has_raft(self):
         # type: () -> bool
-        """Is there anything in the raft folder?"""
+        """Return whether the raft directory has any content."""
         return bool(listed(os.path.join(self._data, "raft")))
 
     def old_shards(self):
@@ -71,8 +71,8 @@ class Storage(object):
 
     def _shards(self, name):
         # type: (str) -> List[str]
-        folder = os.path.join(self._data, "db", name)
-        return [os.path.join(folder, one) for one in listed(folder) if os.path.isdir(os.path.join(folder, one))]
+        directory = os.path.join(self._data, "db", name)
+        return [os.path.join(directory, one) for one in listed(directory) if os.path.isdir(os.path.join(directory, one))]
 
 
 def _shard(path):
@@ -90,11 +90,11 @@ def _engine(path):
     return to_native(_content(os.path.join(path, "type")) or b"leveldb", errors="surrogate_or_replace").strip()
 
 
-def _folder_bytes(folder):
+def _folder_bytes(directory):
     # type: (str) -> int
     """The size of all files. A running server removes files at any time."""
     total = 0
-    for where, _folders, names in os.walk(folder):
+    for where, _folders, names in os.walk(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
             total += found.st_size if found else 0
@@ -103,7 +103,7 @@ def _folder_bytes(folder):
 
 def _content(path):
     # type: (str) -> Optional[bytes]
-    """What a small file holds, None where there is none."""
+    """Return a small file's content, or None if it does not exist."""
     if status(path, True) is None:
         return None
     try:

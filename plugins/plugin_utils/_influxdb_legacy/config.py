@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a server of InfluxDB 0.7 or 0.8 goes by, and the same configuration with every client kept away.
+"""Parses and checks the configuration of InfluxDB 0.7 and 0.8, and derives one that keeps clients out.
 
-What the file leaves out is empty, 0 or false (influxdb v0.7.3 and v0.8.3, configuration/configuration.go): no port has a default.
+Omitted settings are empty, 0 or false (configuration/configuration.go in v0.7.3 and v0.8.3). No port has a default.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _PATHS = {"storage_dir": "[storage] dir", "raft_dir": "[raft] dir", "wal_dir": "
 
 
 class _Table:
-    """One section: its keys are found whatever their case, as the server does, and what it leaves out is empty."""
+    """A section with case-insensitive keys, as in the server."""
 
     def __init__(self, name: str, values: Mapping[str, Any]) -> None:
         self.name = name
@@ -39,7 +39,7 @@ class _Table:
         return int(self._get(key, int))
 
     def port(self, key: str) -> int | None:
-        """Return None where the server listens to nothing: 0 and less is no port."""
+        """Return the port, or None if it is disabled."""
         number = self.number(key)
         return number if number > 0 else None
 
@@ -49,7 +49,7 @@ class _Table:
     def texts(self, key: str) -> list[str]:
         values: list[Any] = self._get(key, list)
         if not all(isinstance(value, str) for value in values):
-            raise _unfit(self._where(key), "a list of texts")
+            raise _wrong_type(self._where(key), "a list of texts")
         return values
 
     def table(self, key: str) -> _Table:
@@ -64,14 +64,14 @@ class _Table:
     def _get(self, key: str, kind: type) -> Any:
         value = self._values.get(key, kind())
         if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
-            raise _unfit(self._where(key), _KINDS[kind])
+            raise _wrong_type(self._where(key), _KINDS[kind])
         return value
 
     def _where(self, key: str) -> str:
         return f"[{self.name}] {key}" if self.name else key
 
 
-def _unfit(where: str, expected: str) -> FleetError:
+def _wrong_type(where: str, expected: str) -> FleetError:
     return FleetError(
         f"{where} is not {expected}", None, "correct it; InfluxDB does not start with it", reason="configuration"
     )
@@ -82,20 +82,20 @@ def _read(text: str, path: str) -> _Table:
 
 
 def settings(text: str, path: str) -> dict[str, Any]:
-    """Return what a server of 0.7 or 0.8 goes by. text is its configuration file, path names it in errors.
+    """Return the effective settings. text is its configuration file, path names it in errors.
 
-    api: port; ssl_port and ssl_cert, both None unless there is a certificate, without which the server speaks no HTTPS, and
+    api: port; ssl_port and ssl_cert, both None unless there is a certificate, which HTTPS needs, and
     ssl_port None where the system chooses the port; bind_address, where "" means every address, as 0.0.0.0 does.
     ports: raft, protobuf and admin. A port is None where none is set.
     storage_dir, raft_dir, wal_dir, log_file: as written, "" where not set; relative ones begin where the server is started.
-    data_dir: the folder whose db and raft they are, None if they are not.
+    data_dir: the common parent of db and raft, None for any other layout.
     log_level: debug, info, warn or error; any other word is debug for the server.
     seed_servers: HOST:PORT of raft; hostname: "" where the machine's own counts.
     listeners: the input plugins that are enabled, of graphite, udp and udp_servers.
     sharding: replication_factor (copies), short_term and long_term, each with duration (such as 7d) and split (shards for each
     duration), and split_random, the expressions of both; None where the file has no such section, as in 0.8.
 
-    Raises FleetError for what the server would not start with.
+    Raises FleetError if the server would not start with it.
     """
     file = _read(text, path)
     level = file.table("logging").text("level")
@@ -148,74 +148,67 @@ def _sharding(table: _Table) -> dict[str, Any]:
 
 
 DEFAULT_SHARDING = _sharding(_Table("sharding", {}))
-"""How 0.7 spreads data where its configuration does not say."""
+"""0.7's default sharding."""
 
 
 def _data_dir(storage_dir: str, raft_dir: str) -> str | None:
-    folder = posixpath.dirname(posixpath.normpath(storage_dir))
-    wanted = [posixpath.join(folder, name) for name in ("db", "raft")]
-    return folder if [posixpath.normpath(path) for path in (storage_dir, raft_dir)] == wanted else None
+    directory = posixpath.dirname(posixpath.normpath(storage_dir))
+    wanted = [posixpath.join(directory, name) for name in ("db", "raft")]
+    return directory if [posixpath.normpath(path) for path in (storage_dir, raft_dir)] == wanted else None
 
 
-def of_settings(settings: Mapping[str, Any]) -> list[Finding]:
-    """Return what settings() shows that a migration from 0.7 cannot do with, or that 0.8 does otherwise."""
-    return [*_of_paths(settings), *_of_log(settings), *_of_api(settings), *_of_sharding(settings)]
+def check_settings(settings: Mapping[str, Any]) -> list[Finding]:
+    """Return the findings about settings that prevent the migration or behave differently in 0.8."""
+    return [*_check_paths(settings), *_check_log(settings), *_check_api(settings), *_check_sharding(settings)]
 
 
-def _of_paths(settings: Mapping[str, Any]) -> Iterator[Finding]:
-    remedy = (
-        "stop InfluxDB, bring its data to DATA/db and DATA/raft, name these with absolute paths, and start it again"
-    )
+def _check_paths(settings: Mapping[str, Any]) -> Iterator[Finding]:
+    remedy = "stop InfluxDB, move its data to DATA/db and DATA/raft, configure their absolute paths, and start it again"
     relative = [f"{where} is {settings[key]!r}" for key, where in _PATHS.items() if not settings[key].startswith("/")]
     if relative:
-        yield finding("layout", "error", f"In {settings['path']}, {', '.join(relative)}: no absolute path", remedy)
+        yield finding("layout", "error", f"In {settings['path']}, {', '.join(relative)}: not an absolute path", remedy)
     elif settings["data_dir"] is None:
         found = f"[storage] dir is {settings['storage_dir']}, [raft] dir is {settings['raft_dir']}"
-        yield finding("layout", "error", f"In {settings['path']}, {found}: not db and raft in one folder", remedy)
+        yield finding("layout", "error", f"In {settings['path']}, {found}: not db and raft in one directory", remedy)
 
 
-def _of_log(settings: Mapping[str, Any]) -> Iterator[Finding]:
-    proof = "the migration is proved by what InfluxDB writes to its log"
+def _check_log(settings: Mapping[str, Any]) -> Iterator[Finding]:
+    why = "the migration is verified from the log"
     if not settings["log_file"].startswith("/"):
-        message = f"[logging] file of {settings['path']} is {settings['log_file']!r}, no absolute path, and {proof}"
+        message = f"[logging] file of {settings['path']} is {settings['log_file']!r}, not an absolute path, and {why}"
         yield finding("log-file", "error", message, "set file in [logging] to an absolute path and restart InfluxDB")
     if settings["log_level"] not in ("debug", "info"):
-        message = (
-            f"[logging] level of {settings['path']} is {settings['log_level']}, and {proof}, in lines of the level info"
-        )
+        message = f"[logging] level of {settings['path']} is {settings['log_level']}, and {why} at level info"
         yield finding("log-level", "error", message, 'set level = "info" in [logging] and restart InfluxDB')
 
 
-def _of_api(settings: Mapping[str, Any]) -> Iterator[Finding]:
+def _check_api(settings: Mapping[str, Any]) -> Iterator[Finding]:
     api = settings["api"]
     if api["port"] is None and api["ssl_port"] is None:
-        message = f"[api] of {settings['path']} sets neither port nor ssl-port with ssl-cert: nobody can ask InfluxDB"
+        message = f"[api] of {settings['path']} sets neither port nor ssl-port with ssl-cert, so the API is disabled"
         yield finding("api-off", "error", message, "set port in [api] and restart InfluxDB")
     elif api["port"] is None:
-        message = "InfluxDB is asked by HTTPS only. While its shard spaces are created it answers on another port, without encryption"
-        yield finding("ssl-only", "warning", message, "see that a firewall keeps other hosts from that port")
+        message = (
+            "InfluxDB uses HTTPS only, but listens on an unencrypted temporary port while the shard spaces are created"
+        )
+        yield finding("ssl-only", "warning", message, "block influxdb_legacy_quiet_port in the firewall")
 
 
-def _of_sharding(settings: Mapping[str, Any]) -> Iterator[Finding]:
+def _check_sharding(settings: Mapping[str, Any]) -> Iterator[Finding]:
     spread = (settings["sharding"] or DEFAULT_SHARDING)["split_random"]
     if spread:
         message = (
             f"Series that match {' or '.join(spread)} are spread over several shards at random, which 0.8 cannot do"
         )
-        remedy = "nothing has to be done: each of them goes to one shard of its time. See that its server can take what is written"
+        remedy = "check that a single server can handle the writes to each of these series"
         yield finding("split-random", "warning", message, remedy)
 
 
 def quiet(text: str, port: int) -> str:
-    """Return the configuration with which 0.8 can be started so that no client finds it: its comments stay.
+    """Return the configuration with the API on another port, and without HTTPS and input plugins. Comments are preserved.
 
-    The API listens to port alone, without HTTPS, and no input plugin is enabled. All else is as it was: other members of a
-    cluster need the ports of raft and protobuf. port is one that no client knows. A quiet text is returned as it is.
-
-    Why: 0.8 stores and finds the points of a series in the first shard space that matches its name, and the newest comes first.
-    What a client writes before there are spaces makes a space "default", and is hidden as soon as the wanted spaces come before it.
-
-    Raises FleetError for a port that is none, or that another setting names, and for a text that cannot be changed.
+    A write before the shard spaces exist creates a space "default", whose points become invisible once newer spaces shadow it. The
+    raft and protobuf ports stay, because cluster members need them. Raises FleetError for an invalid or used port.
     """
     what = "The configuration"
     before, file, sheet = settings(text, what), _read(text, what), Sheet(text)
@@ -228,7 +221,7 @@ def quiet(text: str, port: int) -> str:
     api = {**before["api"], "port": port, "ssl_port": None, "ssl_cert": None}
     if settings(result, what) != {**before, "api": api, "listeners": []}:
         raise FleetError(
-            "The configuration cannot be changed so that clients are kept away",
+            "The configuration cannot be changed to keep clients out",
             "a text that names each setting once",
             "see whether [api] has one key in two spellings, such as port and Port",
             reason="configuration",
@@ -240,7 +233,7 @@ def _refuse_port(file: _Table, port: int) -> None:
     names = [where for where, other in _other_ports(file) if other == port]
     if names or not 0 < port < 65536:
         raise FleetError(
-            f"{port} is the port of {', '.join(names)}" if names else f"{port} is no port",
+            f"{port} is the port of {', '.join(names)}" if names else f"{port} is not a valid port",
             "a port from 1 to 65535 that nothing else uses",
             "choose another one",
             reason="port",

@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The shard spaces that InfluxDB 0.8 is to have: those that are asked for, or else what InfluxDB 0.7 was made of.
+"""Plans and validates the shard spaces for InfluxDB 0.8: those requested, or the equivalent of 0.7's sharding.
 
-A wish has the server's field names: name and regex, and if need be retentionPolicy, shardDuration, replicationFactor and split.
-Lists begin with the most specific space, the one that is evaluated first.
+Spaces use the server's field names. Lists are in evaluation order, the most specific space first.
 """
 
 from __future__ import annotations
@@ -32,8 +31,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
     retention,
     shard_duration,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import DEFAULT_SHARDING
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding, numbered, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding, some
 
 Space = dict[str, Any]
 
@@ -45,10 +45,10 @@ _OTHERS = "Every database without a list of its own (as [sharding] of 0.7 says)"
 _FORM = "give a list of shard spaces, each with name and regex; leave the database out to have those of InfluxDB 0.7"
 
 _ADVICE = re.compile("[:.] [Cc]reate .*")
-"""What findings() says of the order of creation. Here it is that of a list."""
+"""Advice about creation order, which does not apply to a list in evaluation order."""
 
-# What findings() tells of several spaces: id, severity and remedy. A space that takes its part of a less specific one is meant to.
-_TOLD = {
+# Id, severity and remedy for the results of findings(). A specific space before a general one is intended, and not listed.
+_FINDINGS = {
     ("unreachable", "error"): (
         "shard-space-unreachable",
         "error",
@@ -57,9 +57,9 @@ _TOLD = {
     ("overlap", "warning"): (
         "shard-space-overlap",
         "warning",
-        "nothing has to be done if that is meant; otherwise let no series match both",
+        "make the expressions disjoint, unless the overlap is intended",
     ),
-    ("unknown", "info"): ("shard-space-unknown", "info", "look at the two expressions yourself"),
+    ("unknown", "info"): ("shard-space-unknown", "info", "compare the two expressions manually"),
     ("expires", "error"): (
         "shard-space-expires",
         "blocker",
@@ -68,7 +68,7 @@ _TOLD = {
     ("lengths", "warning"): (
         "shard-space-lengths",
         "warning",
-        "give the spaces of a database one shardDuration, or ask for the series of one space at a time",
+        "give the spaces of a database one shardDuration, or query one space at a time",
     ),
     ("no-catch-all", "warning"): (
         "shard-space-default",
@@ -79,9 +79,9 @@ _TOLD = {
 
 
 def derived(settings: Mapping[str, Any]) -> list[Space]:
-    """Return the two spaces that 0.7 was made of, as its configuration says. settings are those of config.py.
+    """Return the two spaces that correspond to 0.7's [sharding].
 
-    The shards of both are as long as the longer ones of 0.7: with two lengths, 0.8 does not find all that 0.7 found (see same_length).
+    Both get the longer shard duration, because queries across different durations miss shards (see same_length).
     """
     sharding = settings["sharding"] or DEFAULT_SHARDING
     lengths = [sharding[name]["duration"] for name, _regex in _OF_0_7]
@@ -101,11 +101,7 @@ def derived(settings: Mapping[str, Any]) -> list[Space]:
 
 
 def wished(databases: Iterable[str], given: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, list[Space]]:
-    """Return the complete spaces of each database: the list that is given for it, otherwise derived().
-
-    Fields that are missing get the server's defaults: inf, 7d, replicationFactor 1, split 1.
-    Raises FleetError for a list of another form; whether its spaces are good ones, of_wish() says.
-    """
+    """Return each database's requested or derived spaces, with defaults filled in. Raises FleetError for a malformed list."""
     return {
         database: _completed(database, given[database]) if database in given else derived(settings)
         for database in databases
@@ -118,7 +114,7 @@ def _completed(database: str, spaces: Any) -> list[Space]:
     return [{**_DEFAULTS, **space} for space in spaces]
 
 
-def of_wish(
+def check_spaces(
     databases: Sequence[str],
     given: Mapping[str, Any],
     settings: Mapping[str, Any],
@@ -126,26 +122,25 @@ def of_wish(
     oldest: int | None,
     now: int,
 ) -> list[Finding]:
-    """Return what speaks against the spaces that are asked for, before anything is changed.
+    """Return the findings about the requested spaces.
 
-    databases: those of the server; given: lists of spaces by database; settings: those of 0.7; servers: how many the cluster
-    has; oldest: when the oldest shard begins, None if there is none; now: both in seconds since 1970.
+    given: spaces by database; servers: cluster size; oldest: Unix time at which the oldest shard starts, or None.
     """
     age = f"{now - oldest}s" if oldest is not None and now > oldest else None
     copies = min((settings["sharding"] or DEFAULT_SHARDING)["replication_factor"], servers)
-    found = list(_of_databases(databases, given))
+    found = list(_check_databases(databases, given))
     for database in (one for one in databases if one in given):
         owner = f"Database {database}"
         faults = list(_form(owner, given[database]))
-        found += faults or _of_spaces(owner, _completed(database, given[database]), servers, copies, age)
+        found += faults or _check_spaces(owner, _completed(database, given[database]), servers, copies, age)
     if any(database not in given for database in databases):
-        found += _of_spaces(_OTHERS, derived(settings), servers, copies, age)
+        found += _check_spaces(_OTHERS, derived(settings), servers, copies, age)
     return found
 
 
-def _of_databases(databases: Sequence[str], given: Mapping[str, Any]) -> Iterator[Finding]:
+def _check_databases(databases: Sequence[str], given: Mapping[str, Any]) -> Iterator[Finding]:
     for message, _remedy in filter(None, (_fault(segment, database) for database in databases)):
-        remedy = "copy what it holds into a database of another name and drop it before the upgrade"
+        remedy = "copy its data into a database of another name and drop it before the upgrade"
         yield finding("shard-space-database", "error", f"No shard space of it can be created: {message}", remedy)
     remedy = f"correct its name, or leave it out. Databases of the server: {some(sorted(databases)) or 'none'}"
     for database in sorted(set(given) - set(databases)):
@@ -153,7 +148,7 @@ def _of_databases(databases: Sequence[str], given: Mapping[str, Any]) -> Iterato
         yield finding("shard-space-database", "error", message, remedy)
 
 
-# The form
+# Structure
 
 
 def _form(owner: str, spaces: Any) -> Iterator[Finding]:
@@ -163,7 +158,7 @@ def _form(owner: str, spaces: Any) -> Iterator[Finding]:
     for number, space in enumerate(spaces, 1):
         where = f"{owner}, shard space {space.get('name') or f'number {number}'}"
         yield from _unknown_fields(where, space)
-        yield from _unfit_fields(where, space)
+        yield from _invalid_fields(where, space)
 
 
 def _unknown_fields(where: str, space: Mapping[str, Any]) -> Iterator[Finding]:
@@ -177,7 +172,7 @@ def _bare(field: Any) -> str:
     return str(field).replace("_", "").replace("-", "").lower()
 
 
-def _unfit_fields(where: str, space: Mapping[str, Any]) -> Iterator[Finding]:
+def _invalid_fields(where: str, space: Mapping[str, Any]) -> Iterator[Finding]:
     for field, kind in _KINDS.items():
         value = space.get(field, _DEFAULTS.get(field, ""))
         if value == "" and field not in _DEFAULTS:
@@ -193,24 +188,24 @@ def _fits(value: Any, kind: type) -> bool:
     return isinstance(value, int) and not isinstance(value, bool) and value > 0
 
 
-# The content
+# Values
 
 
-def _of_spaces(owner: str, spaces: list[Space], servers: int, copies: int, age: str | None) -> list[Finding]:
-    """Compare spaces only if each is good for itself. copies: how many 0.7 kept."""
-    faults = [*_of_names(owner, spaces), *(fault for space in spaces for fault in _of_values(owner, space))]
-    found = faults or list(_of_order(owner, spaces, age))
-    return found + [one for space in spaces for one in _of_copies(owner, space, servers, copies)]
+def _check_spaces(owner: str, spaces: list[Space], servers: int, copies: int, age: str | None) -> list[Finding]:
+    """Validate each space, then their order. copies: 0.7's replication factor."""
+    faults = [*_check_names(owner, spaces), *(fault for space in spaces for fault in _check_values(owner, space))]
+    found = faults or list(_check_order(owner, spaces, age))
+    return found + [one for space in spaces for one in _check_copies(owner, space, servers, copies)]
 
 
-def _of_names(owner: str, spaces: list[Space]) -> Iterator[Finding]:
+def _check_names(owner: str, spaces: list[Space]) -> Iterator[Finding]:
     names = [space["name"] for space in spaces]
     for name in sorted({name for name in names if names.count(name) > 1}):
         message = f"{owner}: {names.count(name)} shard spaces are named {name}"
         yield finding("shard-space-name", "error", message, "give each a name of its own")
 
 
-def _of_values(owner: str, space: Space) -> Iterator[Finding]:
+def _check_values(owner: str, space: Space) -> Iterator[Finding]:
     checks = (
         (segment, space["name"]),
         (check_regex, space["regex"]),
@@ -226,7 +221,7 @@ def _of_values(owner: str, space: Space) -> Iterator[Finding]:
 
 
 def _fault(check: Any, value: str) -> tuple[str, str] | None:
-    """Return what a check found and its advice, in which fields have the server's names."""
+    """Return a check's message and remedy, with the server's field names."""
     try:
         check(value)
     except FleetError as error:
@@ -238,14 +233,14 @@ def _fault(check: Any, value: str) -> tuple[str, str] | None:
     return None
 
 
-def _of_order(owner: str, spaces: list[Space], age: str | None) -> Iterator[Finding]:
+def _check_order(owner: str, spaces: list[Space], age: str | None) -> Iterator[Finding]:
     for found in findings(_shown(owner, spaces), [owner], age):
-        if told := _TOLD.get((found["kind"], found["severity"])):
-            id_, severity, remedy = told
+        if known := _FINDINGS.get((found["kind"], found["severity"])):
+            id_, severity, remedy = known
             yield finding(id_, severity, f"{owner}: {_ADVICE.sub('', found['text'])}", remedy)
 
 
-def _of_copies(owner: str, space: Space, servers: int, copies: int) -> Iterator[Finding]:
+def _check_copies(owner: str, space: Space, servers: int, copies: int) -> Iterator[Finding]:
     wanted = space["replicationFactor"]
     message = f"{owner}, shard space {space['name']}: replicationFactor is {wanted}"
     if wanted > servers:
@@ -253,39 +248,34 @@ def _of_copies(owner: str, space: Space, servers: int, copies: int) -> Iterator[
         yield finding(
             "shard-space-replication",
             "error",
-            f"{message}, and the cluster has {numbered(servers, 'server')}",
+            f"{message}, and the cluster has {plural(servers, 'server')}",
             remedy,
         )
     elif wanted < copies:
-        remedy = f"set it to {copies}, unless fewer copies are meant"
-        yield finding("shard-space-fewer-copies", "warning", f"{message}, and 0.7 kept {copies} copies", remedy)
+        remedy = f"set it to {copies}, unless fewer replicas are intended"
+        yield finding("shard-space-fewer-copies", "warning", f"{message}, and 0.7 kept {copies} replicas", remedy)
 
 
-# What is done, and what came of it
+# Creation and verification
 
 
-def in_order_of_creation(wish: Mapping[str, Sequence[Space]]) -> list[Space]:
-    """Return the wished spaces in the order in which they have to be created, each with its databases as a list.
+def in_order_of_creation(requested: Mapping[str, Sequence[Space]]) -> list[Space]:
+    """Return the spaces to create, least specific first, because the server evaluates the newest first.
 
-    The least specific first: the server evaluates the newest first, and cannot change that order. Databases that want the
-    same space at the same place share it, so that hundreds of them take little more time than one.
+    Databases with the same space at the same position share an entry, and so a module call.
     """
     sharing: dict[tuple[int, tuple[tuple[str, Any], ...]], list[str]] = {}
-    for database, spaces in wish.items():
+    for database, spaces in requested.items():
         for place, space in enumerate(reversed(spaces)):
             sharing.setdefault((place, tuple(sorted(space.items()))), []).append(database)
     return [{**dict(space), "databases": sharing[place, space]} for place, space in sorted(sharing, key=itemgetter(0))]
 
 
-def not_as_wished(wish: Mapping[str, Sequence[Space]], shown: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return how the server's spaces differ from the wished ones, as sentences.
-
-    shown: the spaces of the module influxdb_shard_space_info, those of a database in the order of evaluation. What means the
-    same is the same, such as 7d and 168h. Databases of which nothing is wished are left out.
-    """
+def not_as_wished(requested: Mapping[str, Sequence[Space]], shown: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Describe how the spaces from influxdb_shard_space_info differ from the requested ones. 7d equals 168h."""
     return [
         f"Database {database}: {difference}"
-        for database, spaces in wish.items()
+        for database, spaces in requested.items()
         for difference in _differences(
             _shown(database, spaces), [space for space in shown if space["database"] == database]
         )
@@ -295,9 +285,7 @@ def not_as_wished(wish: Mapping[str, Sequence[Space]], shown: Sequence[Mapping[s
 def _differences(wanted: Sequence[Mapping[str, Any]], there: Sequence[Mapping[str, Any]]) -> Iterator[str]:
     names, found = [space["name"] for space in wanted], {space["name"]: space for space in there}
     yield from (f"there is no shard space {name}" for name in names if name not in found)
-    yield from (
-        f"nobody asked for the shard space {name} ({found[name]['regex']})" for name in found if name not in names
-    )
+    yield from (f"unexpected shard space {name} ({found[name]['regex']})" for name in found if name not in names)
     for space in wanted:
         yield from _other_values(space, found.get(space["name"], space))
     order, expected = [name for name in found if name in names], [name for name in names if name in found]

@@ -1,7 +1,7 @@
 ---
 argument_specs:
   detect:
-    short_description: Find out which release runs on the node, how it is set up and what it holds
+    short_description: Detect the version, configuration and data of the node
     description:
       - Changes nothing. Sets C(fleet_node), C(fleet_kept) and C(influxdb_legacy_node).
     author: dbfleet contributors
@@ -15,7 +15,7 @@ argument_specs:
         type: str
         default: influxdb
       influxdb_legacy_program:
-        description: Path of the server program on the node; its processes are known by its base name.
+        description: Path of the server binary. Its processes are identified by its base name.
         type: path
         default: /usr/bin/influxdb
       influxdb_legacy_config_path:
@@ -23,7 +23,7 @@ argument_specs:
         type: path
         default: /opt/influxdb/shared/config.toml
       influxdb_legacy_host:
-        description: Name or address by which the node itself asks its server. Must match the certificate where only HTTPS is spoken.
+        description: Name or address of the API, as seen from the node. Must match the certificate of an HTTPS-only server.
         type: str
         default: The configuration's C(bind-address), or C(127.0.0.1)
       influxdb_legacy_validate_certs:
@@ -44,23 +44,23 @@ argument_specs:
         default: ""
         no_log: true
       influxdb_legacy_timeout:
-        description: Upper limit in seconds for one answer of the server. Counting a series in one shard is one answer.
+        description: Timeout in seconds for one request, such as counting a series in one shard.
         type: int
         default: 60
       influxdb_legacy_ready_timeout:
-        description: Upper limit in seconds for the start of the server.
+        description: Seconds to wait for the server to start.
         type: int
         default: 600
       influxdb_legacy_backup:
         description:
-          - What is copied while the service is stopped, for the way back. V(copy) is raft, wal and all shards.
+          - What is copied while the service is stopped, for a rollback. V(copy) is raft, wal and all shards.
           - V(none-acknowledged) leaves out the shards. 0.8 opens those of 0.7 for writing; what they hold stays the same, and their files do
             not.
         type: str
         choices: [copy, none-acknowledged]
         default: copy
       influxdb_legacy_quiet_port:
-        description: Port on which the new release is asked before clients are let in. Nothing else on the node may use it.
+        description: Port that the new version uses until clients are admitted. It must be free.
         type: int
         default: 18086
       influxdb_legacy_shard_spaces:
@@ -68,15 +68,15 @@ argument_specs:
           - The shard spaces of each database, as lists in the order in which they are to be evaluated, the most specific first.
           - The keys of a space are those of the server, V(name), V(regex), V(retentionPolicy) (V(inf)), V(shardDuration) (V(7d)),
             V(replicationFactor) (V(1)) and V(split) (V(1)).
-          - A database that is not named gets the two spaces that its C([sharding]) amounts to.
+          - A database that is not listed gets two spaces derived from C([sharding]).
         type: dict
         default: {}
       influxdb_legacy_pause:
-        description: How long the server rests after every 10,000 migrated points, as a duration of Go. V(0s) for not at all.
+        description: The server's pause after every 10,000 migrated points, as a Go duration. V(0s) disables it.
         type: str
         default: 100ms
       influxdb_legacy_migration_timeout:
-        description: Seconds after which the run stops waiting for the migration. It goes on in the server; run again to join it.
+        description: Seconds after which the run stops waiting for the migration. It continues on the server; run again to join it.
         type: int
         default: 86400
       influxdb_legacy_fingerprint_row_budget:
@@ -84,41 +84,41 @@ argument_specs:
         type: int
         default: 0
       influxdb_legacy_cleanup:
-        description: Remove the shards of 0.7 once their migration is proved.
+        description: Remove the shards of 0.7 once their migration is verified.
         type: bool
         default: false
   preflight:
-    short_description: Check whether the data can be migrated, and taken back
+    short_description: Check whether the data can be migrated and rolled back
     description:
       - Changes nothing. Sets C(fleet_findings).
     author: dbfleet contributors
     options: *options
   stage:
-    short_description: Stage both packages, and the configuration with which no client finds the server
+    short_description: Stage both packages and the temporary configuration
     description:
-      - Changes nothing but the state folder.
+      - Changes nothing but the state directory.
     author: dbfleet contributors
     options: *options
   backup:
     short_description: Copy the configuration, and take the fingerprint of the cluster
     description:
-      - Changes nothing but the state folder. The folders are copied later, when the service is stopped. Sets C(fleet_backup).
+      - Changes nothing but the state directory. The directories are copied later, when the service is stopped. Sets C(fleet_backup).
     author: dbfleet contributors
     options: *options
   upgrade:
-    short_description: Change the release of all nodes of the cluster, create the shard spaces and migrate the data
+    short_description: Change the version of all nodes of the cluster, create the shard spaces and migrate the data
     description:
-      - Once clients are let in, a failure leaves the node as it is (C(fleet_standing)). Sets C(fleet_swap).
+      - Once clients are admitted, a failure leaves the node as it is (C(fleet_standing)). Sets C(fleet_swap).
     author: dbfleet contributors
     options: *options
   verify:
-    short_description: Prove that the target serves and has all data, and remove the old shards if that is asked for
+    short_description: Verify the version and the data, and optionally remove the old shards
     description:
       - Sets C(fleet_fingerprint).
     author: dbfleet contributors
     options: *options
   rollback:
-    short_description: Put the old release and its folders back, on all nodes of the cluster
+    short_description: Restore the old version and its data on all nodes of the cluster
     description:
       - Sets C(fleet_swap).
     author: dbfleet contributors

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: Path of InfluxDB OSS 0.7 to 0.8, whose data is migrated
+  description: Upgrade InfluxDB OSS 0.7 to 0.8 and migrate its data
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -3,7 +3,7 @@
   ansible.builtin.include_tasks: records.yml
   when: influxdb_legacy_cleanup | bool
 
-- name: Fail where the migration is not proved
+- name: Require a verified migration
   ansible.builtin.fail:
     msg: >-
       The old shards were not removed: {{ fleet_state_dir }}/backup has no record of a complete verification of their migration.
@@ -14,15 +14,15 @@
     - not (__influxdb_legacy_records.results | dbfleet.upgrade.influxdb_legacy('valid_proofs', fleet_accept)
       | dbfleet.upgrade.influxdb_legacy('is_proved'))
 
-- name: Remove the old shards, or see what that would free
+- name: Remove or measure the old shards
   dbfleet.upgrade.influxdb_migrated_shards:
     data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
     log_file: "{{ influxdb_legacy_node.settings.log_file }}"
     state: "{{ 'absent' if influxdb_legacy_cleanup | bool else 'present' }}"
   register: __influxdb_legacy_old
 
-- name: Tell of the room
+- name: Record the size of the old shards
   ansible.builtin.set_fact:
     influxdb_legacy_freed: >-
-      {{ __influxdb_legacy_old.shards | length }} old shards {{ 'removed, which freed' if influxdb_legacy_cleanup | bool
+      old shards {{ 'removed, which freed' if influxdb_legacy_cleanup | bool
       else 'can be removed (influxdb_legacy_cleanup), which frees' }} {{ __influxdb_legacy_old.bytes | human_readable }}

@@ -1,36 +1,36 @@
 ---
-# Compares the cluster's data with the fingerprint in influxdb_legacy_copies: its first node does, and speaks for all.
-- name: Compare
+# Compares the cluster's data with the fingerprint in influxdb_legacy_copies, on the first node only.
+- name: Compare on the first node
   when: inventory_hostname == influxdb_legacy_first
   block:
-    - name: Read the fingerprint taken before
+    - name: Read the baseline fingerprint
       ansible.builtin.slurp:
         src: "{{ influxdb_legacy_copies }}/fingerprint.json"
       register: __influxdb_legacy_before
 
-    - name: Count the same again
+    - name: Compare with the baseline
       ansible.builtin.include_tasks: fingerprint.yml
       vars:
         influxdb_legacy_baseline: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
 
-    - name: Note what the comparison says
+    - name: Record the comparison
       ansible.builtin.set_fact:
-        fleet_fingerprint: "{{ __influxdb_legacy_kept | dbfleet.upgrade.influxdb_legacy('compared', __influxdb_legacy_print) }}"
+        fleet_fingerprint: "{{ __influxdb_legacy_kept | dbfleet.upgrade.influxdb_legacy('compared', __influxdb_legacy_fingerprint) }}"
       vars:
         __influxdb_legacy_kept: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
 
-    - name: Prove that the data is what it was
+    - name: Require unchanged data
       ansible.builtin.fail:
         msg: "{{ fleet_fingerprint.sentence }}: {{ fleet_fingerprint.differences | join('; ') }}"
-      when: not __influxdb_legacy_print.equal
+      when: not __influxdb_legacy_fingerprint.equal
 
-- name: Take over what the first node proved
+- name: Copy the first node's comparison
   ansible.builtin.set_fact:
     fleet_fingerprint: "{{ hostvars[influxdb_legacy_first].fleet_fingerprint | default({}) }}"
 
-- name: Fail where it proved nothing
+- name: Require a successful comparison on the first node
   ansible.builtin.fail:
-    msg: "The data of the cluster is not proved: {{ influxdb_legacy_first }} compares it, and {{ fleet_fingerprint.sentence | default('could not') }}"
+    msg: "The data of the cluster is not verified. Result on {{ influxdb_legacy_first }}: {{ fleet_fingerprint.sentence | default('none') }}"
   when: fleet_fingerprint.differences | default(['none']) | length > 0
 
 - name: Require a complete or accepted comparison

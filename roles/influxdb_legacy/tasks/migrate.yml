@@ -1,10 +1,10 @@
 ---
-- name: Read which databases there were
+- name: Read the database names from the baseline
   ansible.builtin.slurp:
     src: "{{ influxdb_legacy_backup_dir }}/fingerprint.json"
   register: __influxdb_legacy_before
 
-- name: Have the server migrate its shards
+- name: Run the migration
   dbfleet.upgrade.influxdb_migrate_data:
     data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
     log_file: "{{ influxdb_legacy_node.settings.log_file }}"
@@ -15,6 +15,7 @@
   module_defaults:
     group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
 
-- name: Note what was migrated
+- name: Record the number of migrated shards
   ansible.builtin.set_fact:
-    influxdb_legacy_migrated: ", {{ __influxdb_legacy_migration.progress.shards_done }} shards migrated"
+    influxdb_legacy_migrated: ", {{ __influxdb_legacy_migration.progress.shards_done }} {{
+      'shard' if __influxdb_legacy_migration.progress.shards_done == 1 else 'shards' }} migrated"

@@ -1,22 +1,22 @@
 ---
-- name: Check for the upgrade
+- name: Run the upgrade checks
   ansible.builtin.include_tasks: preflight_upgrade.yml
   when: hostvars['localhost'].fleet_run.direction == 'upgrade'
 
-- name: Check for the way back
-  ansible.builtin.include_tasks: preflight_back.yml
+- name: Run the rollback checks
+  ansible.builtin.include_tasks: preflight_rollback.yml
   when: hostvars['localhost'].fleet_run.direction != 'upgrade'
 
-- name: Refuse to end alone what was begun with the whole cluster
+- name: Require all members that took part in the change
   when: influxdb_legacy_begun | length > 0
   block:
-    - name: Read which nodes changed together
+    - name: Read the stored cluster members
       ansible.builtin.slurp:
         src: "{{ fleet_state_dir }}/backup/{{ influxdb_legacy_begun.id }}/cluster.json"
       register: __influxdb_legacy_cluster
       failed_when: false
 
-    - name: Note which of them are not in this run
+    - name: Report members that are missing from this run
       ansible.builtin.set_fact:
         fleet_findings: "{{ fleet_findings + (influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('absent', __influxdb_legacy_cluster
           | dbfleet.upgrade.influxdb_legacy('read_note'))) }}"

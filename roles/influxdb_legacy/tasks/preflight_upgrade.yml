@@ -1,9 +1,9 @@
 ---
-- name: See how much room there is for the migrated shards, and what is a file system of its own
+- name: Check free disk space and mount points
   ansible.builtin.command:
     argv: "{{ ['df', '-Pk', influxdb_legacy_node.settings.storage_dir] + (influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('kept_paths',
       'influxdb_legacy', 'copy')) }}"
-  register: __influxdb_legacy_room
+  register: __influxdb_legacy_df
   changed_when: false
   failed_when: false
   check_mode: false
@@ -12,7 +12,7 @@
 - name: Read the verification records
   ansible.builtin.include_tasks: records.yml
 
-- name: Ask whether the way back can be had
+- name: Check that a rollback package is available
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_legacy_package }}"
     version: "{{ influxdb_legacy_node.version }}"
@@ -27,21 +27,21 @@
     - influxdb_legacy_node.resume is none
     - influxdb_legacy_node.version != fleet_target_version
 
-- name: Note the findings
+- name: Record the findings
   ansible.builtin.set_fact:
-    fleet_findings: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('preflight', fleet_target_version, __influxdb_legacy_wish) }}"
+    fleet_findings: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('preflight', fleet_target_version, __influxdb_legacy_requested) }}"
   vars:
-    __influxdb_legacy_wish:
+    __influxdb_legacy_requested:
       name: "{{ inventory_hostname }}"
-      given: "{{ influxdb_legacy_shard_spaces }}"
+      given: "{{ influxdb_legacy_shard_spaces | dbfleet.upgrade.fleet('as_dict') }}"
       pause: "{{ influxdb_legacy_pause }}"
       forks: "{{ ansible_forks | int }}"
-      room: "{{ __influxdb_legacy_room }}"
+      room: "{{ __influxdb_legacy_df }}"
       now: "{{ now().timestamp() | int }}"
       proofs: "{{ __influxdb_legacy_records.results | dbfleet.upgrade.influxdb_legacy('valid_proofs', fleet_accept) }}"
       way_back: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_legacy_back }}"
 
-- name: See whether the new release can be installed
+- name: Check that the new package can be installed
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: installable

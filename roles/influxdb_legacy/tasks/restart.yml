@@ -1,5 +1,5 @@
 ---
-# Stopped and started: for systemd, a server that was killed still runs.
+# Stop first, because systemd still considers a killed server active.
 - name: Stop the server
   ansible.builtin.service:
     name: "{{ influxdb_legacy_service }}"
@@ -10,7 +10,7 @@
     name: "{{ influxdb_legacy_service }}"
     state: started
 
-- name: Wait until it answers
+- name: Wait until the server responds
   dbfleet.upgrade.influxdb_legacy_info:
     gather: []
   register: __influxdb_legacy_waited

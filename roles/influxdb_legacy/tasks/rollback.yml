@@ -1,8 +1,8 @@
 ---
-- name: Read the server's own configuration
-  ansible.builtin.include_tasks: own_address.yml
+- name: Find the client address
+  ansible.builtin.include_tasks: client_address.yml
 
-- name: Note when the clients are sent away, where they are not yet
+- name: Record the start of the downtime
   ansible.builtin.set_fact:
     influxdb_legacy_stopped: "{{ now().timestamp() }}"
   when:
@@ -11,18 +11,18 @@
 
 - name: Stop every node of the cluster
   ansible.builtin.include_tasks: stop.yml
-  when: influxdb_legacy_turn | length > 1
+  when: influxdb_legacy_members | length > 1
 
-- name: See whether the release was to be changed
+- name: Check whether the swap began
   ansible.builtin.stat:
     path: "{{ influxdb_legacy_backup_dir }}/swap/before.json"
   register: __influxdb_legacy_begun
 
-- name: Put the old release back
-  ansible.builtin.include_tasks: put_back.yml
+- name: Restore the old version
+  ansible.builtin.include_tasks: restore.yml
   when: __influxdb_legacy_begun.stat.exists
 
-- name: Note where the server answers
+- name: Set the API address
   ansible.builtin.set_fact:
     influxdb_legacy_address: "{{ influxdb_legacy_own_address }}"
 
@@ -30,41 +30,38 @@
   ansible.builtin.include_tasks: restart.yml
   when: not __influxdb_legacy_begun.stat.exists
 
-- name: Say how far the node is
+- name: Record the completed step
   ansible.builtin.set_fact:
-    fleet_steps: "{{ fleet_steps + ['back'] }}"
+    fleet_steps: "{{ fleet_steps + ['rolled back'] }}"
 
-- name: Go on when every node of the cluster is back
+- name: Require all members to be rolled back
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: together
     rolespec_validate: false
   vars:
-    fleet_step: back
+    fleet_step: rolled back
 
-- name: Ask the server
-  ansible.builtin.include_tasks: ask.yml
-
-- name: Fail unless the old release answers
-  ansible.builtin.include_tasks: answered.yml
+- name: Check that the old version responds
+  ansible.builtin.include_tasks: require_version.yml
   vars:
     influxdb_legacy_wanted: "{{ fleet_plan_node.from }}"
 
-- name: Note how long the clients were out
+- name: Record the downtime
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb_legacy('timed', influxdb_legacy_stopped | float, now().timestamp()) }}"
 
-- name: Compare the data with what it was
+- name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
   vars:
     influxdb_legacy_copies: "{{ influxdb_legacy_backup_dir }}"
 
-- name: Note that the change is undone
+- name: Remove the upgrade marker and the verification record
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
   loop: ["{{ influxdb_legacy_backup_dir }}/proved.json", "{{ influxdb_legacy_note }}"]
 
-- name: Note that nothing is left to be mended
+- name: Clear the recovery advice
   ansible.builtin.set_fact:
     fleet_standing: ""

@@ -1,5 +1,5 @@
 ---
-- name: Stage both releases
+- name: Stage both packages
   ansible.builtin.import_role:
     name: dbfleet.upgrade.fleet
     tasks_from: packages
@@ -10,7 +10,7 @@
       from: "{{ influxdb_legacy_node.version }}"
       sha256: "{{ fleet_packages.new.sha256 | default('') }}"
 
-- name: Stage the configuration with which no client finds the server
+- name: Stage the temporary configuration that keeps clients out
   when: influxdb_legacy_migrates | bool
   block:
     - name: Read the configuration
@@ -19,7 +19,7 @@
       register: __influxdb_legacy_config
       no_log: true
 
-    - name: Stage it
+    - name: Write the temporary configuration
       ansible.builtin.copy:
         content: "{{ __influxdb_legacy_config | dbfleet.upgrade.influxdb_legacy('quiet_config', influxdb_legacy_config_path,
           influxdb_legacy_quiet_port | int) }}"

@@ -1,5 +1,5 @@
 ---
-- name: Begin with every node of the cluster
+- name: Require all members to be backed up
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: together
@@ -7,29 +7,29 @@
   vars:
     fleet_step: backed up
 
-- name: Read the server's own configuration
-  ansible.builtin.include_tasks: own_address.yml
+- name: Find the client address
+  ansible.builtin.include_tasks: client_address.yml
 
-# Written before anything is stopped, so that a dead run leaves no node down of which nobody knows why.
-- name: Note that the node is about to change
+# Written before anything is stopped, so that the next run knows why the node is down.
+- name: Write the upgrade marker
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_legacy_note }}"
     content: "{{ {'id': fleet_plan_node.backup_id, 'source': fleet_plan_node.from, 'target': fleet_plan_node.to} | to_json }}"
 
-- name: Note that from here on there is something to take back
+- name: Enable rollback
   ansible.builtin.set_fact:
     influxdb_legacy_stopped: "{{ 0 if influxdb_legacy_node.resume else now().timestamp() }}"
     fleet_swap: {outcome: begun, downtime: null, steps: [], notes: [], error: ""}
 
-- name: Change the release
-  ansible.builtin.include_tasks: change.yml
+- name: Swap the package
+  ansible.builtin.include_tasks: swap.yml
   when: influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('swap_due', fleet_plan_node)
 
-- name: Say how far the node is
+- name: Record the completed step
   ansible.builtin.set_fact:
     fleet_steps: "{{ fleet_steps + ['changed'] }}"
 
-- name: Go on with every node of the cluster
+- name: Require all members to run the new version
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: together
@@ -37,11 +37,11 @@
   vars:
     fleet_step: changed
 
-- name: Let the clients in
-  ansible.builtin.include_tasks: open.yml
+- name: Create the shard spaces and admit clients
+  ansible.builtin.include_tasks: admit_clients.yml
   when: influxdb_legacy_migrates | bool
 
-- name: Note how long the clients were out
+- name: Record the downtime
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb_legacy('timed', influxdb_legacy_stopped | float, now().timestamp()) }}"
 
@@ -49,8 +49,8 @@
   ansible.builtin.include_tasks: migrate.yml
   when: influxdb_legacy_migrates | bool
 
-- name: Tell how it went
+- name: Record the upgrade result
   ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ fleet_plan_node.to }} serves, clients were out for {{ fleet_swap | dbfleet.upgrade.influxdb_legacy('downtime') }}{{
+    fleet_phase_detail: "{{ fleet_plan_node.to }} is running, downtime {{ fleet_swap | dbfleet.upgrade.influxdb_legacy('downtime') }}{{
       influxdb_legacy_migrated }}"
     fleet_steps: "{{ fleet_steps + ['upgraded'] }}"

@@ -1,25 +1,22 @@
 ---
-- name: Ask the server
-  ansible.builtin.include_tasks: ask.yml
-
-- name: Fail unless the target answers
-  ansible.builtin.include_tasks: answered.yml
+- name: Check that the target version responds
+  ansible.builtin.include_tasks: require_version.yml
   vars:
     influxdb_legacy_wanted: "{{ fleet_plan_node.to }}"
 
-- name: Fail where something of 0.7 is left to be migrated
+- name: Require all 0.7 shards to be migrated
   ansible.builtin.fail:
     msg: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('not_all_migrated') }}"
   when: influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('not_all_migrated') | length > 0
 
-- name: Prove the change
-  ansible.builtin.include_tasks: prove.yml
+- name: Verify the data
+  ansible.builtin.include_tasks: verify_data.yml
   when: fleet_plan_node.state == 'upgrade'
 
-- name: Remove the old shards, or tell of them
+- name: Clean up the old shards
   ansible.builtin.include_tasks: clean_up.yml
   when: influxdb_legacy_node.server.storage.old_shards | length > 0
 
-- name: Note the proof
+- name: Record the verification result
   ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ [fleet_plan_node.to ~ ' answers', fleet_fingerprint.sentence | default(''), influxdb_legacy_freed] | select | join(', ') }}"
+    fleet_phase_detail: "{{ [fleet_plan_node.to ~ ' responds', fleet_fingerprint.sentence | default(''), influxdb_legacy_freed] | select | join(', ') }}"

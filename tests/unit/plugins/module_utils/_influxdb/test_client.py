@@ -59,7 +59,7 @@ def test_names_are_quoted(name, expected):
         (requests.exceptions.SSLError("hostname 'x' doesn't match 'y'"), "tls", "another name"),
         (requests.exceptions.SSLError("Hostname mismatch, certificate is not valid for 'x'"), "tls", "another name"),
         (requests.exceptions.SSLError("[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed"), "tls", "ca_path"),
-        (requests.exceptions.SSLError("[SSL: WRONG_VERSION_NUMBER] wrong version number"), "tls", "not speak HTTPS"),
+        (requests.exceptions.SSLError("[SSL: WRONG_VERSION_NUMBER] wrong version number"), "tls", "not use HTTPS"),
         (requests.exceptions.ConnectionError("('x', [Errno 111] Connection refused)"), "unreachable", "Connection refused"),
         (requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"), "unreachable", "timed out"),
     ],

@@ -90,7 +90,7 @@ def test_refused_credentials_are_told(running, changes):
         (404, "404 page not found\n", "release", "0.8.0 to 0.8.3"),
         (405, "Method Not Allowed\n", "server", "host and port"),
         (401, "Invalid username/password", "credentials", "users of a database"),
-        (400, "Bad auth value", "credentials", "user and a password"),
+        (400, "Bad auth value", "credentials", "user name and password"),
         (401, "anything", "credentials", "cluster administrator"),
         (406, "", "server", "nothing"),
     ],
@@ -99,7 +99,7 @@ def test_an_error_in_plain_text_becomes_what_it_means(running, code, text, reaso
     running.node.answers["POST", "/cluster/shard_spaces/test"] = (code, text)
     error = failure(connect(running.params()).create_space, "test", LONG_TERM)
     assert error.facts["reason"] == reason and words in str(error)
-    assert "answers {0} to POST /cluster/shard_spaces/test".format(code) in str(error) and text.strip() in str(error)
+    assert "responded with {0} to POST /cluster/shard_spaces/test".format(code) in str(error) and text.strip() in str(error)
 
 
 def test_the_migration_answers_that_it_runs_with_an_empty_object(running):

@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, WholeLog
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, RotatingLog
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
 
 RECORDED = ["{0:05d}".format(number) for number in range(1, 14)]
@@ -70,7 +70,7 @@ def test_a_log_that_was_made_anew_is_read_from_its_beginning(tmp_path):
 def test_a_log_that_is_not_there_tells_nothing(tmp_path):
     log = read(tmp_path)
     log.update()
-    assert (log.exists, log.tells, log.is_at_work({"00001": False})) == (False, False, None)
+    assert (log.exists, log.tells, log.is_running({"00001": False})) == (False, False, None)
 
 
 @pytest.mark.parametrize(
@@ -120,7 +120,7 @@ NONE, ALL = {"00001": False, "00002": False}, {"00001": True, "00002": True}
     ],
 )
 def test_whether_it_runs_is_told_from_log_and_markers(tmp_path, lines, marks, at_work):
-    assert read(tmp_path, [real.STARTED] + lines).is_at_work(marks) is at_work
+    assert read(tmp_path, [real.STARTED] + lines).is_running(marks) is at_work
 
 
 def test_the_folder_without_a_name_of_the_repository_is_understood_too(tmp_path):
@@ -137,7 +137,7 @@ def put_away(folders, number, age=0):
 
 
 def whole(folders):
-    log = WholeLog(folders.log_file, folders.path)
+    log = RotatingLog(folders.log_file, folders.path)
     log.update()
     return log
 
@@ -207,6 +207,6 @@ def test_a_log_that_was_only_put_away_counts_too(tmp_path):
 
 
 def test_without_log_and_folders_nothing_is_told(tmp_path):
-    log = WholeLog(str(tmp_path / "none" / "log.txt"), str(tmp_path / "none"))
+    log = RotatingLog(str(tmp_path / "none" / "log.txt"), str(tmp_path / "none"))
     log.update()
     assert (log.exists, log.tells, log.run) == (False, False, None)

@@ -245,7 +245,7 @@ def test_errors_in_the_log_are_no_success(setting):
     setting.steps = [work]
     error = setting.failure()
     assert error.facts["reason"] == "log-errors" and error.facts["lines"] == [real.WRITE_FAILED]
-    assert "of 00003" in str(error) and "disk is full" in str(error) and "remove the file MIGRATED" in str(error)
+    assert "of 00003" in str(error) and "disk is full" in str(error) and "remove the MIGRATED files" in str(error)
     assert error.facts["changed"] is True
     # They do not go away by themselves, and do when the shard is migrated anew.
     assert setting.failure().facts["reason"] == "log-errors"

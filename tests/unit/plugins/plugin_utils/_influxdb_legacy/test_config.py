@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
     DEFAULT_SHARDING,
-    of_settings,
+    check_settings,
     quiet,
     settings,
 )
@@ -205,7 +205,7 @@ def test_what_the_server_would_not_start_with(text: str, found: str) -> None:
 
 
 def changed(**changes: Any) -> list[tuple[str, str]]:
-    return [(one["id"], one["severity"]) for one in of_settings({**PACKAGED, **changes})]
+    return [(one["id"], one["severity"]) for one in check_settings({**PACKAGED, **changes})]
 
 
 @pytest.mark.parametrize(
@@ -233,7 +233,7 @@ def test_what_a_migration_cannot_do_with(changes: dict[str, Any], expected: list
 
 
 def test_findings_name_what_was_found() -> None:
-    [found] = of_settings({**PACKAGED, "raft_dir": "raft", "wal_dir": ""})
+    [found] = check_settings({**PACKAGED, "raft_dir": "raft", "wal_dir": ""})
     assert "/c, [raft] dir is 'raft', [wal] dir is ''" in found["message"]
 
 
@@ -269,8 +269,8 @@ def test_a_missing_section_is_made(text: str) -> None:
         (4444, "[input_plugins.udp] port"),
         (5551, "[input_plugins.udp_servers] port"),
         (5552, "[input_plugins.udp_servers] port"),
-        (0, "0 is no port"),
-        (65536, "65536 is no port"),
+        (0, "0 is not a valid port"),
+        (65536, "65536 is not a valid port"),
     ],
 )
 def test_a_port_that_is_in_use_is_refused(port: int, found: str) -> None:

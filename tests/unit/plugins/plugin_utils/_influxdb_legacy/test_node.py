@@ -14,6 +14,11 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.filter.influxdb_legacy import FUNCTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy import node as influxdb_legacy
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy import preflight as legacy_preflight
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy import rollback as legacy_rollback
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy import (
+    verification as legacy_verification,
+)
 
 DATA = "/srv/influxdb/data"
 PATH = "/srv/influxdb/config.toml"
@@ -145,7 +150,7 @@ def preflight(node: dict[str, Any], target: str = "0.8.3", **wish: Any) -> list[
         "proofs": [],
         "way_back": {"source": "cache", "version": "0.7.3"},
     }
-    return influxdb_legacy.preflight(node, target, {**usual, **wish})
+    return legacy_preflight.preflight(node, target, {**usual, **wish})
 
 
 def ids(findings: list[dict[str, str]]) -> list[tuple[str, str]]:
@@ -449,7 +454,7 @@ def test_a_host_outside_of_the_group_is_a_cluster_of_its_own() -> None:
     ],
 )
 def test_a_change_is_ended_by_the_nodes_that_began_it(nodes: list[str] | None, message: str | None) -> None:
-    found = influxdb_legacy.absent(looked_at(hosts=("db1",)), {"nodes": nodes} if nodes else {})
+    found = legacy_rollback.absent(looked_at(hosts=("db1",)), {"nodes": nodes} if nodes else {})
     assert [(one["id"], one["severity"], one["message"]) for one in found] == (
         [("cluster-members", "error", message)] if message else []
     )
@@ -513,7 +518,7 @@ def test_a_server_that_could_not_be_asked_is_an_error_with_the_right_advice(
 
 
 def test_no_answer_without_a_reason_is_an_error_too() -> None:
-    assert [one["message"] for one in preflight(known({}))] == ["the server was not asked"]
+    assert [one["message"] for one in preflight(known({}))] == ["the server was not queried"]
 
 
 def test_a_server_at_the_target_has_to_answer_and_is_asked_nothing_more() -> None:
@@ -535,9 +540,9 @@ def test_a_change_under_way_is_finished_or_undone_first(
 @pytest.mark.parametrize(
     ("servers", "hosts", "told"),
     [
-        (3, ("db1", "db2"), "its cluster has 3 servers, and the inventory has 2 of it (db1, db2)"),
-        (3, ("db1",), "its cluster has 3 servers, and the inventory has 1 of it (db1)"),
-        (1, ("db1", "db2"), "its cluster has 1 server, and the inventory has 2 of it (db1, db2)"),
+        (3, ("db1", "db2"), "The cluster has 3 servers, but this run includes 2 (db1, db2)"),
+        (3, ("db1",), "The cluster has 3 servers, but this run includes 1 (db1)"),
+        (1, ("db1", "db2"), "The cluster has 1 server, but this run includes 2 (db1, db2)"),
     ],
 )
 @pytest.mark.parametrize("version", ["0.7.3", "0.8.2"])
@@ -582,7 +587,7 @@ def test_folders_where_nobody_looks_are_an_error_on_both_paths(setting: str) -> 
 
 def test_without_raft_nothing_would_be_migrated() -> None:
     [found] = preflight(known(stored(raft=False)))
-    assert ids([found]) == [("raft-missing", "error")] and f"There is nothing in {RAFT}" in found["message"]
+    assert ids([found]) == [("raft-missing", "error")] and f"{RAFT} is empty" in found["message"]
 
 
 def test_shards_of_an_earlier_try_would_come_back() -> None:
@@ -612,7 +617,7 @@ def test_migrated_shards_need_the_room_of_the_old_ones_and_a_fifth_more(room: st
     assert preflight(known(LARGE), room=df(room)) == []
     [found] = preflight(known(LARGE), room=df(room.replace("12288", "12287")))
     assert ids([found]) == [("disk-data", "error")]
-    assert "about 12,582,912 bytes, and 12,581,888 are free where /srv/influxdb/data/db is" in found["message"]
+    assert "about 12,582,912 bytes, and 12,581,888 are free in /srv/influxdb/data/db" in found["message"]
 
 
 def test_what_cannot_be_renamed_is_told_before_anything_is_stopped() -> None:
@@ -642,7 +647,7 @@ def test_what_is_marked_would_be_passed_over() -> None:
 )
 def test_room_that_nobody_can_tell_is_none(room: dict[str, Any]) -> None:
     [found] = preflight(known(), room=room)
-    assert ids([found]) == [("disk-data", "error")] and "nobody can tell" in found["message"]
+    assert ids([found]) == [("disk-data", "error")] and "is unknown" in found["message"]
     assert "df -Pk /srv/influxdb/data/db" in found["remedy"]
 
 
@@ -704,7 +709,7 @@ def test_everything_is_told_at_once() -> None:
 # What of 0.7 is left
 
 HALF = {**MIGRATED, "old_shards": [old_shard(number, marked=number == 1) for number in range(1, 7)]}
-LEFT = "5 shards of 0.7 are not migrated (00002, 00003, 00004 and 2 more)"
+LEFT = "The server has 5 unmigrated shards of 0.7 (00002, 00003, 00004 and 2 more)"
 
 
 def test_no_release_from_0_8_4_on_can_migrate_what_is_left() -> None:
@@ -734,9 +739,9 @@ def test_a_marker_is_no_proof(proofs: list[str], expected: list[tuple[str, str]]
 
 
 def test_after_the_migration_nothing_is_left() -> None:
-    assert influxdb_legacy.not_all_migrated(later()) == ""
-    assert influxdb_legacy.not_all_migrated(later({**MIGRATED, "old_shards": []})) == ""
-    assert influxdb_legacy.not_all_migrated(later(HALF)).startswith(LEFT + ". What to do: have them migrated")
+    assert legacy_verification.not_all_migrated(later()) == ""
+    assert legacy_verification.not_all_migrated(later({**MIGRATED, "old_shards": []})) == ""
+    assert legacy_verification.not_all_migrated(later(HALF)).startswith(LEFT + ". What to do: migrate them")
 
 
 # The way back
@@ -751,7 +756,7 @@ def counted(rows: Any) -> dict[str, Any]:
 
 def lost(change: dict[str, Any] | None = None, **changes: Any) -> list[dict[str, str]]:
     seen = {"first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(0), **changes}
-    return influxdb_legacy.lost_on_the_way_back(later(), change or NOTE, seen)
+    return legacy_rollback.lost_on_the_way_back(later(), change or NOTE, seen)
 
 
 def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
@@ -761,10 +766,10 @@ def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
 @pytest.mark.parametrize(
     ("since", "told"),
     [
-        (counted(1234567), "since the upgrade, and the server has 1,234,567"),
+        (counted(1234567), "loses 1,234,567 points"),
         ({**counted(0), "skipped": ["2 of 3 buckets"]}, "2 of 3 buckets"),
-        (REFUSED, "Nobody can tell which points were written"),
-        ({"skipped": True}, "Nobody can tell which points were written"),
+        (REFUSED, "could not be counted"),
+        ({"skipped": True}, "could not be counted"),
     ],
 )
 def test_points_that_the_way_back_loses_have_to_be_accepted(since: dict[str, Any], told: str) -> None:
@@ -818,7 +823,7 @@ def compared(level: str = "points", count: int = 0, new: tuple[str, ...] = (), *
         "differences": ["x"] * count,
         "additions": list(new),
     }
-    return influxdb_legacy.compared(before, result)
+    return legacy_verification.compared(before, result)
 
 
 def test_a_stored_baseline_with_masked_totals_still_compares() -> None:
@@ -826,7 +831,7 @@ def test_a_stored_baseline_with_masked_totals_still_compares() -> None:
     content = json.dumps({"schema": 1, "level": "metadata", "metadata": metadata, "buckets": []})
     before = {"totals": {"databases": "********"}, "content": zlib.compress(content.encode()).hex()}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": []}
-    assert influxdb_legacy.compared(before, result)["before"]["databases"] == 1
+    assert legacy_verification.compared(before, result)["before"]["databases"] == 1
 
 
 @pytest.mark.parametrize(
@@ -836,7 +841,7 @@ def test_a_partial_record_needs_acceptance(covered: int, accept: list[str], vali
     totals = {"covered": covered, "buckets": 5}
     record = json.dumps({"level": "points", "before": totals, "after": totals, "differences": []})
     files = [{"source": "proved.json", "content": base64.b64encode(record.encode()).decode()}]
-    assert influxdb_legacy.valid_proofs(files, accept) == ["proved.json"] * valid
+    assert legacy_verification.valid_proofs(files, accept) == ["proved.json"] * valid
 
 
 def test_the_report_has_both_totals_and_what_differs() -> None:
@@ -851,7 +856,7 @@ def test_the_role_reaches_every_function() -> None:
         for name, value in vars(influxdb_legacy).items()
         if callable(value) and not name.startswith("_") and value.__module__ == influxdb_legacy.__name__
     }
-    assert public <= set(FUNCTIONS["_influxdb_legacy.node"])
+    assert public - {"is_08", "is_migration"} <= set(FUNCTIONS["_influxdb_legacy.node"])
 
 
 @pytest.mark.parametrize(("ahead", "expected"), [(900, []), (86400, [("future-points", "warning")])])

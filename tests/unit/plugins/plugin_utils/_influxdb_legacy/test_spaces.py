@@ -11,10 +11,10 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import DEFAULT_SHARDING
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.spaces import (
+    check_spaces,
     derived,
     in_order_of_creation,
     not_as_wished,
-    of_wish,
     wished,
 )
 
@@ -71,7 +71,7 @@ def told(
     oldest: int | None = None,
     databases: tuple[str, ...] = ("m",),
 ) -> list[tuple[str, str]]:
-    found = of_wish(list(databases), given, PLAIN if settings is None else settings, servers, oldest, NOW)
+    found = check_spaces(list(databases), given, PLAIN if settings is None else settings, servers, oldest, NOW)
     return [(one["id"], one["severity"]) for one in found]
 
 
@@ -182,10 +182,10 @@ def test_databases(given: dict[str, Any], databases: tuple[str, ...], expected: 
 
 def test_what_is_wrong_with_0_7s_own_is_told_once_for_all_databases() -> None:
     settings = sharded(replication_factor=2, short_term={"duration": "7", "split": 1})
-    found = of_wish(["m", "n"], {}, settings, 2, None, NOW)
+    found = check_spaces(["m", "n"], {}, settings, 2, None, NOW)
     assert [one["id"] for one in found] == ["shard-space-value"]
     assert "Every database without a list of its own" in found[0]["message"] and "short_term" in found[0]["message"]
-    assert of_wish(["m"], {"m": [{**REST, "replicationFactor": 2}]}, settings, 2, None, NOW) == []
+    assert check_spaces(["m"], {"m": [{**REST, "replicationFactor": 2}]}, settings, 2, None, NOW) == []
 
 
 @pytest.mark.parametrize(
@@ -205,7 +205,7 @@ def test_what_is_wrong_with_0_7s_own_is_told_once_for_all_databases() -> None:
     ],
 )
 def test_findings_name_the_place_and_what_to_do(space: dict[str, Any], message: str, remedy: str) -> None:
-    [found] = of_wish(["m"], {"m": [{**REST, **space}]}, PLAIN, 1, None, NOW)
+    [found] = check_spaces(["m"], {"m": [{**REST, **space}]}, PLAIN, 1, None, NOW)
     assert found["message"].startswith("Database m") and message in found["message"] and remedy in found["remedy"]
 
 
@@ -213,7 +213,7 @@ def test_findings_name_the_place_and_what_to_do(space: dict[str, Any], message: 
     ("spaces", "end"), [([REST, CPU], "matches all that it matches"), ([CPU], "which comes before all others")]
 )
 def test_findings_speak_of_the_list_and_not_of_creation(spaces: list[dict[str, Any]], end: str) -> None:
-    [found] = of_wish(["m"], {"m": spaces}, PLAIN, 1, None, NOW)
+    [found] = check_spaces(["m"], {"m": spaces}, PLAIN, 1, None, NOW)
     assert found["message"].endswith(end) and "the list" in found["remedy"]
 
 
@@ -247,7 +247,7 @@ WISH = wished(["m"], {"m": [CPU, REST]}, PLAIN)
         ([], ["Database m: there is no shard space cpu", "Database m: there is no shard space rest"]),
         (
             [shown("default"), shown("cpu", regex="/^cpu/"), shown("rest")],
-            ["Database m: nobody asked for the shard space default (/.*/)"],
+            ["Database m: unexpected shard space default (/.*/)"],
         ),
         (
             [shown("rest"), shown("cpu", regex="/^cpu/")],

@@ -1,9 +1,9 @@
 ---
 - name: Stop every node of the cluster
   ansible.builtin.include_tasks: stop.yml
-  when: influxdb_legacy_turn | length > 1
+  when: influxdb_legacy_members | length > 1
 
-- name: Change the release
+- name: Swap the package
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
@@ -15,12 +15,12 @@
     keep: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('kept_paths', fleet_plan_node.path, influxdb_legacy_backup) }}"
     put_back: always
     stop_first: true
-    serving: "{{ influxdb_legacy_turn | length == 1 }}"
+    serving: "{{ influxdb_legacy_members | length == 1 }}"
     ready: "{{ __influxdb_legacy_new | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.to, influxdb_legacy_ready_timeout, influxdb_legacy_ca_path) }}"
     rollback_ready: "{{ influxdb_legacy_own_address | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.from, influxdb_legacy_ready_timeout,
       influxdb_legacy_ca_path) }}"
-    # Of several nodes none may go back alone.
-    rollback: "{{ fleet_rollback if influxdb_legacy_turn | length == 1 else 'manual' }}"
+    # A cluster member must not roll back alone.
+    rollback: "{{ fleet_rollback if influxdb_legacy_members | length == 1 else 'manual' }}"
     timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_legacy_swap
@@ -28,11 +28,11 @@
     __influxdb_legacy_quiet: {host: "{{ influxdb_legacy_own_address.host }}", port: "{{ influxdb_legacy_quiet_port }}", ssl: false}
     __influxdb_legacy_new: "{{ __influxdb_legacy_quiet if influxdb_legacy_migrates | bool else influxdb_legacy_own_address }}"
 
-- name: Note how the change went
+- name: Record the swap result
   ansible.builtin.set_fact:
     fleet_swap: "{{ __influxdb_legacy_swap }}"
 
-- name: Fail unless the new release was started
+- name: Require the new version to be running
   ansible.builtin.fail:
     msg: "{{ fleet_swap.error }}"
   when: fleet_swap.outcome not in ['swapped', 'unchanged']

@@ -1,5 +1,5 @@
 ---
-- name: Find the package of the old release
+- name: Find the rollback package
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_legacy_package }}"
     version: "{{ fleet_plan_node.from }}"
@@ -7,7 +7,7 @@
     sources: [cache]
   register: __influxdb_legacy_old
 
-- name: Put the old release back
+- name: Restore the old version
   dbfleet.upgrade.node_swap:
     state: restored
     id: "{{ fleet_plan_node.backup_id }}"
@@ -23,7 +23,7 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_legacy_swap
 
-# Where the shards were not copied, they are as 0.8 left them. A second try would pass over what it marked.
+# Shards without a backup keep their markers, and a second attempt would skip them.
 - name: Remove the markers of 0.8 from the shards of 0.7
   ansible.builtin.command:
     argv: [find, "{{ influxdb_legacy_node.settings.storage_dir }}/shard_db", -mindepth, "2", -maxdepth, "2", -name, MIGRATED, -type, f, -print, -delete]
@@ -31,6 +31,6 @@
   changed_when: __influxdb_legacy_markers.stdout | length > 0
   when: influxdb_legacy_migrates | bool
 
-- name: Note how the way back went
+- name: Record the rollback result
   ansible.builtin.set_fact:
     fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb_legacy('swaps', __influxdb_legacy_swap) }}"

@@ -1,5 +1,5 @@
 ---
-- name: Go on when every node of the cluster is done
+- name: Require all members to be upgraded
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: together
@@ -7,21 +7,21 @@
   vars:
     fleet_step: upgraded
 
-- name: Compare the data with what it was
+- name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
   vars:
     influxdb_legacy_copies: "{{ influxdb_legacy_backup_dir }}"
 
-- name: Note on the node that this is proved
+- name: Store the verification record
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_legacy_backup_dir }}/proved.json"
     content: "{{ fleet_fingerprint | to_json }}"
 
-- name: Note that the change is over
+- name: Remove the upgrade marker
   ansible.builtin.file:
     path: "{{ influxdb_legacy_note }}"
     state: absent
 
-- name: Note that nothing is left to be mended
+- name: Clear the recovery advice
   ansible.builtin.set_fact:
     fleet_standing: ""

@@ -1,27 +1,22 @@
 ---
-# The new release runs, and no client finds it, until the shard spaces are there.
-- name: See whether the clients are still kept away
+# The new version listens on a temporary port until the shard spaces exist.
+- name: Check whether the temporary configuration is active
   ansible.builtin.stat:
     path: "{{ item }}"
   loop: ["{{ influxdb_legacy_config_path }}", "{{ influxdb_legacy_own_config }}"]
   register: __influxdb_legacy_configs
 
-- name: Note whether they are
-  ansible.builtin.set_fact:
-    influxdb_legacy_closed: "{{ __influxdb_legacy_configs.results[0].stat.checksum != __influxdb_legacy_configs.results[1].stat.checksum }}"
-
-- name: Make the shard spaces
-  ansible.builtin.include_tasks: spaces.yml
+- name: Create the shard spaces on the first node
+  ansible.builtin.include_tasks: shard_spaces.yml
   when:
     - influxdb_legacy_closed | bool
     - inventory_hostname == influxdb_legacy_first
 
-- name: Say how far the node is
+- name: Record the completed step
   ansible.builtin.set_fact:
-    fleet_steps: "{{ fleet_steps + (['shard spaces'] if inventory_hostname != influxdb_legacy_first or not influxdb_legacy_closed
-      or influxdb_legacy_spaces else []) }}"
+    fleet_steps: "{{ fleet_steps + ['shard spaces'] }}"
 
-- name: Go on when the shard spaces are there
+- name: Require the shard spaces before any member continues
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
     tasks_from: together
@@ -29,12 +24,12 @@
   vars:
     fleet_step: shard spaces
 
-# From here on the new release acknowledges writes.
-- name: Say where a failure leaves the node
+# From here on the new version acknowledges writes.
+- name: Disable automatic rollback
   ansible.builtin.set_fact:
     fleet_standing: "{{ influxdb_legacy_standing }}"
 
-- name: Put the server's own configuration back
+- name: Restore the original configuration
   ansible.builtin.copy:
     src: "{{ influxdb_legacy_own_config }}"
     dest: "{{ influxdb_legacy_config_path }}"
@@ -44,9 +39,9 @@
     mode: "{{ __influxdb_legacy_configs.results[0].stat.mode }}"
   when: influxdb_legacy_closed | bool
 
-- name: See whether the server answers its clients
-  ansible.builtin.include_tasks: ask.yml
+- name: Query the server on its client port
+  ansible.builtin.include_tasks: query_server.yml
 
-- name: Start it with that
+- name: Restart with the original configuration
   ansible.builtin.include_tasks: restart.yml
-  when: __influxdb_legacy_answer.version is not defined
+  when: __influxdb_legacy_info.version is not defined
