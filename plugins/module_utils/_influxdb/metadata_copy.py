@@ -11,7 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible.module_utils.common.text.converters import container_to_text, to_native
+from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
@@ -185,7 +185,7 @@ class Plan(object):
             self.without_password.append(name)
             return
         if existing is None:
-            text = u"CREATE USER {0} WITH PASSWORD {1}".format(quote(name), literal(self._passwords[name]))
+            text = u"CREATE USER {0} WITH PASSWORD {1}".format(quote(name), literal(to_text(self._passwords[name])))
             self.steps.append((what, text + (u" WITH ALL PRIVILEGES" if wanted["admin"] else u"")))
         elif existing["admin"] != wanted["admin"]:
             self.different.append(u"{0} is {1} administrator".format(what, u"an" if existing["admin"] else u"no"))
