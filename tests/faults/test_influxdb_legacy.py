@@ -358,10 +358,6 @@ def test_a_cluster_of_which_a_node_is_not_named(small: Callable[..., Legacy]) ->
     two = small(2)
     expected = ("cluster-members", "2 servers", "influx1")
     refused(two, *expected, fleet_hosts="influx1")
-    limited = two.run("--limit", "influx1")
-    assert limited.code != 0
-    assert "but this run includes 1 (influx1)" in " ".join(limited.text.split())
-    assert two.versions() == [OLD, OLD]
     inventory = yaml.safe_load(two.inventory.read_text(encoding="utf-8"))
     del inventory["influxdb_legacy"]["hosts"]["influx2"]
     two.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")

@@ -195,11 +195,20 @@ def test_check_of_the_other_playbooks(fleet):
             succeeded(one.run("--check", "-vvv", playbook=playbook))
 
 
-def test_legacy_influxdb(fleet):
-    one = fleet("--product", "influxdb_legacy", "--data", "none", "--net-admin", kind=legacy.Legacy)
-    legacy.fill(one.influx())
-    one.influx().post("/cluster_admins", {"name": "operator", "password": "metrics"})
-    before = one.holdings()
-    with only_ssh(one, 8086):
-        run = succeeded(one.run(influxdb_legacy_admin_user="operator", influxdb_legacy_admin_password="metrics"))
-    legacy.done(one, run, before)
+def test_legacy_cluster(fleet):
+    options = ("--product", "influxdb_legacy", "--nodes", "2", "--cluster", "one", "--data", "none", "--net-admin")
+    two = fleet(
+        *options, kind=legacy.Legacy, influxdb_legacy_admin_user="admin", influxdb_legacy_admin_password="admin"
+    )
+    legacy.fill(two.influx())
+    two.influx().post("/cluster_admins", {"name": "admin", "password": "admin"})
+    before = two.holdings()
+    with only_ssh(two, 8086):
+        limited = two.run("--limit", "influx1")
+        assert limited.code != 0
+        assert "but this run includes 1 (influx1)" in " ".join(limited.text.split())
+        run = succeeded(two.run())
+    legacy.done(two, run, before)
+    with only_ssh(two, 8086):
+        succeeded(legacy.rollback(two))
+    legacy.back(two, before)

@@ -132,3 +132,9 @@ def test_write_limits_are_set_on_request_or_reported(carry, version, due, counts
     limited = dict(METRICS, retention_policies=[dict(FOREVER, past_write_limit="1h0m0s", future_write_limit="0s")])
     found = carry(server, metadata={"databases": [limited], "users": []}, write_limits=due)
     assert (sum(text.endswith("PAST LIMIT 3600s") for text in server.done), len(found["different"])) == counts
+
+
+def test_a_password_may_be_a_number(carry):
+    server = Server()
+    carry(server, passwords={"reader": 1234})
+    assert u"CREATE USER \"reader\" WITH PASSWORD '1234'" in server.done

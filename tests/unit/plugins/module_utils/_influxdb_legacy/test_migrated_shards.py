@@ -154,7 +154,7 @@ def test_nothing_is_removed_without_the_raft_folder(folders):
 def test_markers_alone_are_not_believed_where_no_new_shard_holds_data(folders):
     shutil.rmtree(place(folders, "shard_db_v2", "00004"))
     error = refusal(folders)
-    assert error.facts["reason"] == "not-migrated" and "3 shards of 0.7 hold data" in str(error)
+    assert error.facts["reason"] == "not-migrated" and "data in 3 shards of 0.7" in str(error)
 
 
 def test_data_in_a_new_shard_of_an_old_number_is_not_what_was_migrated(folders):
