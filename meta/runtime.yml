@@ -17,6 +17,7 @@ action_groups:
     - cloudant_sync
     - couchdb_compare
     - couchdb_info
+    - couchdb_metadata
     - couchdb_replication
     - couchdb_security
     - couchdb_views

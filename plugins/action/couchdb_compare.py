@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can, and then shows how far it is."""
+"""Runs couchdb_compare in the task's process where possible, and prints its progress."""
 
 from __future__ import annotations
 

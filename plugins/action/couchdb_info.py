@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can."""
+"""Runs couchdb_info in the task's process where possible."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import AskingAction
 
-# A move asks this first, and ansible-playbook imports an action before it forks the process that runs it.
+# This is a migration's first action. What it imports is inherited by all later task processes.
 load(cloudant_to_new_cluster.FUNCTIONS)
 
 

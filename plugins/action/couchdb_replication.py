@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can, and then shows how far it is."""
+"""Runs couchdb_replication in the task's process where possible, and prints its progress."""
 
 from __future__ import annotations
 
@@ -17,6 +17,6 @@ class ActionModule(TellingAction):
     what = "replicate"
 
     def words(self, progress: dict[str, Any]) -> str:
-        """Return the documents of the job, which counts those of earlier ones too, and its state where it does not run."""
+        """Return the job's cumulative document count, and its state unless it is running."""
         state = progress["state"] or "running"
         return f"{progress['docs_read']} documents read" + (f", {state}" if state != "running" else "")

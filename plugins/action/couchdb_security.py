@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can."""
+"""Runs couchdb_security in the task's process where possible."""
 
 from __future__ import annotations
 

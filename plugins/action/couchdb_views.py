@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can, and then shows how far it is."""
+"""Runs couchdb_views in the task's process where possible, and prints its progress."""
 
 from __future__ import annotations
 
@@ -17,6 +17,6 @@ class ActionModule(TellingAction):
     what = "views"
 
     def words(self, progress: dict[str, Any]) -> str:
-        """Return the design document whose views are built, and how many changes they do not know yet."""
+        """Return the design document being indexed and its pending changes."""
         left = progress["left"]
         return progress["design"] + (f", {left} changes to come" if left is not None else "")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role cloudant_to_new_cluster to its own functions."""
+"""Exposes the helper functions of the role cloudant_to_new_cluster."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ DOCUMENTATION = r"""
 name: cloudant_to_new_cluster
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of two clusters of CouchDB or Cloudant Local, of which one gets the other's databases
+short_description: Helper functions of the CouchDB migration
 description:
-  - Applies one of the pure functions of C(plugin_utils/_cloudant) to what the modules saw of the two clusters.
-  - Made for the role P(dbfleet.upgrade.cloudant_to_new_cluster#role). The functions may change with any release.
+  - Applies a function of C(plugin_utils/_cloudant/migration) to the input.
+  - Internal to the role P(dbfleet.upgrade.cloudant_to_new_cluster#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
 """
 
 EXAMPLES = r"""
-- name: See where the nodes of the new cluster answer
+- name: List the addresses of the new nodes
   ansible.builtin.debug:
     msg: "{{ groups['cloudant_new'] | dbfleet.upgrade.cloudant_to_new_cluster('nodes', hostvars, 'cloudant_new') }}"
 """
@@ -37,25 +37,12 @@ _value:
 """
 
 FUNCTIONS = {
-    "_cloudant.new_cluster": (
-        "changed",
-        "differing",
-        "final_comparison",
-        "fingerprint",
-        "copied",
-        "lacking",
-        "mates",
-        "new_server",
-        "nodes",
-        "note",
-        "preflight",
-        "refused",
-        "same",
-        "scene",
-        "summary",
-        "url",
-        "without",
-    ),
+    "_cloudant.migration.batch": ("baselines", "scene", "summary", "target_since"),
+    "_cloudant.migration.disk": ("data_directory", "disk_findings"),
+    "_cloudant.migration.findings": ("preflight",),
+    "_cloudant.migration.hosts": ("members", "new_server", "nodes", "url"),
+    "_cloudant.migration.results": ("assess", "changed", "copied", "lacking", "losses", "rejected", "verdict"),
+    "_cloudant.migration.state": ("finished", "load", "sequences"),
     "_node.changes": ("read_note",),
     "_node.checks": ("some",),
 }

@@ -9,55 +9,58 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: couchdb_compare
-short_description: Prove that a database of CouchDB or Cloudant Local and its copy hold the same documents
+short_description: Compare a CouchDB or Cloudant Local database with its copy
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads the feed of changes of both databases from the beginning, and compares the id, all leaf revisions and the deleted flag of every
-    document, design documents and deleted ones among them.
-  - A revision is a checksum of its content, so that equal revisions mean equal documents, but for those whose revision somebody made up.
-    Therefore the bodies of some documents are compared too, with the digests of their attachments.
-  - Numbers of documents cannot tell. They do not change with an update, and one loss hides behind another.
-  - Writes may go on. Documents that are written meanwhile, and have not yet arrived, count as V(moving) and not as missing. For the last
-    proof, stop the writes and compare again, until RV(equal) is true and RV(moving) is false.
-  - The module does not fail where it finds differences; it returns them, and the play decides. Only reads.
-  - Shows how far it is, in a line for every five seconds, where it runs on the controller.
+  - Compares the id, all leaf revisions and the deleted flag of every document, including design documents and tombstones.
+  - A revision is a hash of the content unless a client chose it, so bodies and attachments are compared for a sample.
+  - Also compares properties, C(_security), C(_local) documents, and the results of views, Mango indexes and search indexes.
+  - Writes may continue; documents in transit count as V(moving). For a final result, stop the writes and require RV(equal) and
+    not RV(moving).
+  - Differences are returned and do not fail the task. On the controller, the module prints its progress.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.answers
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: The module only reads.
 options:
   parallel:
-    description: How many of O(databases) are compared at once.
+    description: Number of O(databases) compared concurrently.
     type: int
     default: 4
   sample:
-    description: How many documents' bodies are compared. Of conflicts, the winner's.
+    description: Number of documents whose winning revision is compared by content.
     type: int
     default: 100
   wait:
-    description: Seconds that differences are given to vanish, as a document that was just written may be on its way.
+    description: Seconds to wait for missing documents, which can be in transit.
     type: int
     default: 10
   work_dir:
-    description:
-      - Folder in which the module keeps the rows of both feeds until it ends, in a folder of its own that only its user can read.
-      - This takes about 100 bytes for each document and side. The memory that is needed does not grow with the database.
-      - Without it, that for temporary files.
+    description: Directory for private temporary files, about 200 bytes per document and 50 per row of the largest view. Defaults
+      to the system's.
     type: path
+  views:
+    description: Whether to compare index results. Build the views first with M(dbfleet.upgrade.couchdb_views), or the queries
+      can time out.
+    type: bool
+    default: true
+  target_since:
+    description: By database name, the sequence of O(target) from which applications have used it. Later writes are counted in
+      RV(recent).
+    type: dict
+    default: {}
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:
-  - C(_local) documents are in no feed, and no replication carries them. RV(local) names those that the target lacks, and RV(equal) does not
-    speak of them.
-  - C(_design/_auth) of C(_users) and C(_design/_replicator) of C(_replicator) are not compared, for each release writes them in its own
-    words.
-  - Deleted documents are replicated as such. One that only the target ever had counts as V(extra), until it is purged there.
-  - O(target) may have any release, and O(source) too. Both may be one server.
+  - C(_users/_design/_auth) and C(_replicator/_design/_replicator) are not compared, because each version writes its own.
+  - A tombstone that only the target has counts as V(extra) until it is purged.
+  - View rows of documents that differ are left out. If there are such documents, reduce results and search counts are not compared.
+  - O(source) and O(target) can have any version, and can be the same server.
 """
 
 EXAMPLES = r"""
@@ -73,48 +76,46 @@ EXAMPLES = r"""
       password: "{{ new_couchdb_password }}"
     database: metrics/east
   delegate_to: localhost
-  register: couchdb_proof
+  register: couchdb_comparison
 
-- name: Compare all databases that users have made
+- name: Compare all user databases
   dbfleet.upgrade.couchdb_compare:
     source: "{{ couchdb_old }}"
     target: "{{ couchdb_new }}"
     databases: "{{ couchdb_old_info.databases | reject('match', '_') }}"
   delegate_to: localhost
-  register: couchdb_proofs
+  register: couchdb_comparisons
 
-- name: Stop unless every document arrived
+- name: Require an identical copy
   ansible.builtin.assert:
-    that: couchdb_proof.equal and not couchdb_proof.moving
-    fail_msg: "{{ couchdb_proof.differences }} {{ couchdb_proof.first }}"
+    that: couchdb_comparison.equal and not couchdb_comparison.moving
+    fail_msg: "{{ couchdb_comparison.differences }} {{ couchdb_comparison.first }}"
 """
 
 RETURN = r"""
 databases:
-  description:
-    - With O(databases), what follows for each of them, by name. On failure too.
-    - Of one that failed, C(failed), C(msg) and RV(reason).
+  description: With O(databases), the results below by database name, also on failure. A failed database has C(failed), C(msg)
+    and RV(reason).
   returned: when O(databases) is given
   type: dict
 equal:
-  description: Whether all documents are the same, and the sample of bodies too.
+  description: Whether revisions, sampled content, properties and index results match. RV(security) and RV(local) are reported
+    separately.
   returned: success
   type: bool
 moving:
-  description: Whether one of the databases still changed at the last look. What is written later is not compared.
+  description: Whether a database was still changing at the end.
   returned: success
   type: bool
 documents:
-  description: How many each has, deleted ones among them.
+  description: Number of documents on each side, including deleted ones.
   returned: success
   type: dict
-  sample: {source: 1204311, target: 1204309}
+  sample:
+    source: 1204311
+    target: 1204309
 differences:
-  description:
-    - All differences, by kind. RV(differences.missing) is not in the target, RV(differences.extra) not in the source, and of
-      RV(differences.revisions) the target lacks leaf revisions that the source has.
-    - RV(differences.extra) and RV(differences.newer) are no loss. Somebody writes to the target.
-    - RV(differences.moving) are those of any kind that changed during the comparison. It is 0 if RV(moving) is false.
+  description: Number of differing documents by kind.
   returned: success
   type: dict
   contains:
@@ -125,60 +126,101 @@ differences:
       description: Documents that only the target has.
       type: int
     newer:
-      description: Documents of which the target has all that the source has, and revisions that came later.
+      description: Documents that were updated or deleted in the target.
       type: int
     revisions:
-      description: Documents of which the target lacks leaf revisions.
+      description: Documents with leaf revisions that the target lacks.
       type: int
     moving:
-      description: Documents that differ and may be on their way.
+      description: Documents that differ and changed during the comparison.
       type: int
-  sample: {missing: 2, extra: 0, newer: 0, revisions: 0, moving: 0}
+    conflicts:
+      description: Documents with an additional live branch in the target. It can hide the source's revision.
+      type: int
+  sample:
+    missing: 2
+    extra: 0
+    newer: 0
+    revisions: 0
+    moving: 0
 first:
-  description: The first ten documents that differ, without those that may be on their way.
+  description: The first ten differing documents, without those in transit.
   returned: success
   type: list
   elements: dict
   contains:
     id:
-      description: The document.
+      description: The document id.
       type: str
     difference:
-      description: V(missing), V(extra), V(newer) or V(revisions).
+      description: A key of RV(differences).
       type: str
     source:
-      description: Its leaf revisions in the source, and whether it is deleted there; null where there is none.
+      description: Leaf revisions and deleted flag in the source, or null.
       type: dict
-      sample: {revisions: [2-7051cbe5c8faecd085a3fa619e6e6337], deleted: false}
+      sample:
+        revisions:
+          - 2-7051cbe5c8faecd085a3fa619e6e6337
+        deleted: false
     target:
-      description: The same of the target.
+      description: The same for the target.
       type: dict
 sample:
-  description: How many bodies were compared, and the documents whose bodies or attachments differ in spite of one revision.
+  description: Number of documents compared by content, and those that differ under the same revision.
   returned: success
   type: dict
-  sample: {documents: 100, different: []}
+  sample:
+    documents: 100
+    different: []
 local:
   description:
-    - How many C(_local) documents the target lacks, and the first ten. Checkpoints of replications are of no use there and do not count.
-    - Null where the source does not list them, as releases before 2.0.
+    - The number of C(missing) C(_local) documents and the C(first) ten, and up to ten C(different) and C(extra) ones. Checkpoints
+      are ignored.
+    - Null if the source cannot list them, as in CouchDB 1.
   returned: success
   type: dict
-  sample: {missing: 1, first: [_local/settings]}
+  sample:
+    missing: 1
+    first:
+      - _local/settings
 seconds:
-  description: How long it took.
+  description: Duration of the comparison.
   returned: success
   type: float
 requests:
-  description: How many HTTP requests were made.
+  description: Number of HTTP requests.
   returned: success
   type: int
 reason:
-  description:
-    - V(feed), a database that is at rest has another number of documents than its feed names; V(disk), the rows could not be kept.
-    - Otherwise why a server could not be asked, see the notes.
+  description: V(feed) if the changes feed of an idle database does not match its document count, V(disk) if O(work_dir) is unusable,
+    or a value from the notes.
   returned: failure
   type: str
+recent:
+  description: How many of the V(extra), V(newer) and V(conflicts) were written after O(target_since) or during the comparison.
+  returned: success
+  type: dict
+examples:
+  description: Up to ten ids per kind of difference. Kinds counted in RV(recent) have the prefix C(recent_).
+  returned: success
+  type: dict
+properties:
+  description: The C(source) and C(target) values of C(partitioned), C(_revs_limit) and C(_purged_infos_limit), where they differ.
+  returned: success
+  type: dict
+security:
+  description: The C(source) and C(target) security objects if they differ. Otherwise empty.
+  returned: success
+  type: dict
+views:
+  description: The number of C(indexes), and a reason by index name in C(different), C(skipped) and C(broken) (fails in the source).
+    Null without O(views).
+  returned: success
+  type: dict
+marks:
+  description: Records of C(source) and C(target) from before the comparison, by which later changes are detected.
+  returned: success
+  type: dict
 """
 
 import time

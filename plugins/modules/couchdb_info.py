@@ -9,13 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: couchdb_info
-short_description: Show which databases a server of CouchDB or Cloudant Local has, and what a copy of them has to keep to
+short_description: List the databases and settings of a CouchDB or Cloudant Local server
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Asks any release of Apache CouchDB or Cloudant Local over HTTP, also CouchDB 1, which knows no clusters. Only reads.
-  - What is true of a single node, such as its maintenance, is told by M(dbfleet.upgrade.cloudant_node_info).
+  - Queries any version of Apache CouchDB or Cloudant Local over HTTP, including CouchDB 1.
+  - For the state of a single node, use M(dbfleet.upgrade.cloudant_node_info).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -23,18 +23,27 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: The module only reads.
 options:
   host:
-    description: Name or address of a node or of a load balancer, as seen from the host on which the module runs.
+    description: Name or address of a node or load balancer, as seen from the host that runs the module.
     type: str
     default: localhost
+  details:
+    description: Shell patterns of the databases to describe in RV(details). Each database takes about six requests.
+    type: list
+    elements: str
+    default: []
+  since:
+    description: Sequences by database name. RV(details) reports whether documents were written after them.
+    type: dict
+    default: {}
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 """
 
 EXAMPLES = r"""
-- name: See what is to be replicated
+- name: List the databases
   dbfleet.upgrade.couchdb_info:
     host: old.example.com
     username: admin
@@ -42,7 +51,7 @@ EXAMPLES = r"""
   delegate_to: localhost
   register: couchdb_old
 
-- name: Replicate all that users have made
+- name: Replicate all user databases
   dbfleet.upgrade.couchdb_replication:
     source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
     target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
@@ -58,47 +67,73 @@ product:
   type: str
   sample: couchdb
 version:
-  description: The release. That of Cloudant Local is its vendor's.
+  description: The product's version.
   returned: success
   type: str
   sample: 3.4.3
 api_version:
-  description: The release of CouchDB whose API it has. Cloudant Local 1.1.0 has that of 2.0.0.
+  description: The CouchDB API version. Cloudant Local 1.1.0 has 2.0.0.
   returned: success
   type: str
   sample: 3.4.3
 uuid:
-  description: Identity of the server; null where its release does not tell.
+  description: The server's uuid. Null in 2.0 to 2.2.
   returned: success
   type: str
   sample: 188f4ed9d334914079ea3108655af27c
 databases:
-  description: All databases, those of the system among them, each with the number of its documents, deleted ones among them.
+  description: Number of documents, including deleted ones, by database. Includes system databases.
   returned: success
   type: dict
-  sample: {_users: 3, metrics/east: 1204311}
+  sample:
+    _users: 3
+    metrics/east: 1204311
 replications:
-  description: Names of the documents in C(_replicator), which are replications that somebody wants of this server.
+  description: Ids of the replication documents in C(_replicator).
   returned: success
   type: list
   elements: str
-  sample: [backup to the office]
+  sample:
+    - backup to the office
 max_document_size:
-  description: Bytes that a document may have (C([couchdb] max_document_size)), the release's own limit where none is set.
+  description: The effective C([couchdb] max_document_size) in bytes.
   returned: success
   type: int
   sample: 8000000
 reason:
-  description:
-    - Why the server could not be asked (V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server)).
+  description: The cause of the failure, see the notes.
   returned: failure
   type: str
+instance:
+  description: Identifies the running cluster, even if another one has the same configuration. Null before 3.0.
+  returned: success
+  type: str
+clustered:
+  description: Whether the server has cluster members. False for CouchDB 1.
+  returned: success
+  type: bool
+settings:
+  description: Effective settings that applications notice, by C(section/key) and without secrets. Null if the configuration is
+    not exposed.
+  returned: success
+  type: dict
+details:
+  description: For each database in O(details), its C(mark) as in M(dbfleet.upgrade.couchdb_compare), C(written), C(empty), C(bytes)
+    including views, and whether it relies on C(cloudant_security).
+  returned: success
+  type: dict
+hash_formats:
+  description: Password hash formats in use, if O(details) matches the authentication database. Each has C(scheme), C(prf), C(iterations),
+    the number of C(users) and the C(first) names.
+  returned: success
+  type: list
+  elements: dict
 """
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.holdings import read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.inventory import SPEC, read
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 
 try:
@@ -106,12 +141,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = {"argument_spec": ARGUMENTS}
 
 
 def answer(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return dict(read(connect(params)), changed=False)
+    return dict(read(params, connect), changed=False)
 
 
 def main():

@@ -9,80 +9,84 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: couchdb_replication
-short_description: Have a new cluster of CouchDB or Cloudant Local replicate a database from an old one
+short_description: Replicate CouchDB or Cloudant Local databases into another cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Writes a document to the database C(_replicator) of O(target), which then fetches the data by itself. Where the module does not wait
-    (O(state=present)), call it again to see how far the job is.
-  - A job that is there already and is the same is joined, from release 2.1 on also one that somebody else began. One of the module's own
-    that differs, in O(continuous), O(since_seq) or a password, is replaced.
-  - A job is begun again where it is completed, and its target was deleted since. From release 3 on this is seen even if the target was
-    made anew.
-  - That a job is completed is no proof. Documents that the target refuses are counted in RV(doc_write_failures) and passed over for
-    ever, also by the next job. M(dbfleet.upgrade.couchdb_compare) proves that all arrived.
-  - Sources can be Cloudant Local, and CouchDB from 1.0 on.
+  - Writes a document to C(_replicator) of O(target), which then pulls the data. With O(state=present), call the module again for
+    the status.
+  - A missing target database is created with the source's partitioning, shard count, C(_revs_limit) and C(_purged_infos_limit).
+  - An equivalent job is reused, from 2.1 on also another user's. The module's own job is replaced if O(continuous), O(since_seq)
+    or a password differs, or if its target database was deleted.
+  - A completed job can have skipped documents, see RV(doc_write_failures). Verify the copy with M(dbfleet.upgrade.couchdb_compare).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.answers
 attributes:
   check_mode:
     support: full
-    description: Says whether a job would be begun, replaced or removed, and how far the one is that stays.
+    description: Predicts whether a job would be started, replaced or removed, and returns the status of an existing one.
   diff_mode:
     support: none
-    description: The document of the job holds passwords.
+    description: The replication document holds passwords.
 options:
   state:
     description:
-      - V(present) begins the job or joins it.
-      - V(completed) waits until O(target) holds what O(source) held when the module was called, but for what it refuses. It joins the job
-        or begins another round, and does nothing where the last round brought all. A database of which documents were refused is read
-        anew from its beginning, for they are passed over otherwise.
-      - V(absent) ends it and removes its document, and leaves the data, and jobs that somebody else began. The next job goes on where it
-        was.
+      - V(present) starts or reuses the job.
+      - V(completed) waits until O(target) has what O(source) had at the call, and rereads a database with rejected documents from
+        the start. While it runs, the target user is exempt from validation functions that come from the source. It also copies
+        documents whose ids are too long for the replicator, and resolves the conflict in C(_users/_design/_auth).
+      - V(absent) removes the module's own job and compacts C(_replicator). Data and checkpoints stay.
     type: str
-    choices: [present, completed, absent]
+    choices:
+      - present
+      - completed
+      - absent
     default: present
   continuous:
-    description: Whether the job goes on to bring what is written to the source, until it is removed.
+    description: Whether the job keeps running until it is removed.
     type: bool
     default: false
   since_seq:
     description:
-      - The sequence of the source from which on it is read, in place of the one that an earlier job reached.
-      - With O(state=completed) this is done in every call.
-      - With V(0) all is read anew. This brings documents that were refused, once the reason is gone, and those that were purged in the
-        target. Not for a continuous job, which would begin there after every interruption.
+      - The source sequence to start from instead of the checkpoint. With O(state=completed), it applies to every call.
+      - V(0) also copies documents that were rejected or were purged in the target. A continuous job would start there after every
+        interruption.
     type: str
   limit:
-    description:
-      - With O(state=completed), seconds for which a job may make no progress until that is a failure. One that crashes has a quarter of
-        them.
-      - The job stays, and the next call joins it, or begins it anew where it crashes.
+    description: With O(state=completed), seconds without progress before the task fails; a quarter of that for a crashing job.
+      The job stays.
     type: int
     default: 600
   parallel:
-    description: How many of O(databases) are replicated at once.
+    description: Number of O(databases) replicated concurrently.
     type: int
     default: 25
+  in_use:
+    description: Target databases that applications already use. The temporary design document revision that exempts the user from
+      validation is deleted there but not purged, so that replicating clients see the deletion.
+    type: list
+    elements: str
+    default: []
+  former_sources:
+    description: With O(state=absent), earlier base URLs of O(source) whose jobs are removed too.
+    type: list
+    elements: str
+    default: []
 seealso:
   - module: dbfleet.upgrade.couchdb_compare
-    description: Proves that all documents arrived.
-  - module: dbfleet.upgrade.couchdb_security
-    description: Copies the access rights, which are not replicated.
+  - module: dbfleet.upgrade.couchdb_metadata
 notes:
-  - The new cluster has to reach both servers by the names and ports that are given here, and trust their certificates by its own
-    configuration.
-  - The document holds the passwords in a header, which all releases understand, and show to administrators and to the user of O(target)
-    only.
-  - Not replicated are C(_security), C(_local) documents, purges and the settings of the database. Views have to be built anew.
-  - Databases of the cluster itself are refused, such as C(_replicator), whose jobs would then run twice.
+  - The target must reach both servers by the given names and ports, and trust their certificates.
+  - The replication document holds both passwords. Only administrators and the target user can read it.
+  - The replicator writes a C(_local) checkpoint into the source database.
+  - C(_security), C(_local) documents, purges and view indexes are not replicated. Cluster-local databases such as C(_replicator)
+    are refused.
 """
 
 EXAMPLES = r"""
-- name: Bring over what is new in some databases, and wait until it is done
+- name: Replicate the latest changes and wait
   dbfleet.upgrade.couchdb_replication:
     source: "{{ couchdb_old }}"
     target: "{{ couchdb_new }}"
@@ -90,7 +94,7 @@ EXAMPLES = r"""
     state: completed
   delegate_to: localhost
 
-- name: Begin a replication, and look now and then whether it is done
+- name: Start a replication and poll it
   dbfleet.upgrade.couchdb_replication:
     source:
       host: old.example.com
@@ -107,7 +111,7 @@ EXAMPLES = r"""
   retries: 720
   delay: 5
 
-- name: Read all anew, after a validation function that refused documents was mended
+- name: Replicate from the start after raising a size limit
   dbfleet.upgrade.couchdb_replication:
     source: "{{ couchdb_old }}"
     target: "{{ couchdb_new }}"
@@ -115,7 +119,7 @@ EXAMPLES = r"""
     since_seq: "0"
   delegate_to: localhost
 
-- name: End a continuous replication
+- name: Stop a continuous replication
   dbfleet.upgrade.couchdb_replication:
     source: "{{ couchdb_old }}"
     target: "{{ couchdb_new }}"
@@ -126,53 +130,44 @@ EXAMPLES = r"""
 
 RETURN = r"""
 databases:
-  description:
-    - With O(databases), what follows for each of them, by name. On failure too.
-    - Of one that failed, C(failed), C(msg) and RV(reason).
+  description: With O(databases), the results below by database name, also on failure. A failed database has C(failed), C(msg)
+    and RV(reason).
   returned: when O(databases) is given
   type: dict
 document:
-  description: Name of the job's document in C(_replicator).
+  description: Id of the replication document.
   returned: success
   type: str
   sample: dbfleet http://old.example.com:5984 metrics/east metrics/east
 state:
-  description:
-    - V(initializing), nothing is known yet; V(running); V(pending), it waits for its turn; V(completed), with O(continuous=false) only.
-    - V(crashing), it does not get through and is tried again for ever, with growing pauses; V(failed) or V(error), it is not tried again,
-      or by old releases some times only. RV(error) says why.
-    - V(absent), it was removed.
+  description: V(initializing), V(pending), V(running), V(completed), V(absent), V(crashing) (retried with backoff), V(failed)
+    or V(error).
   returned: success
   type: str
 error:
-  description: The last error of the job, in the server's words; null where there is none.
+  description: The job's last error, or null.
   returned: success
   type: str
-  sample: "db_not_found: could not open http://old.example.com:5984/metrics%2Feast/"
+  sample: 'db_not_found: could not open http://old.example.com:5984/metrics%2Feast/'
 docs_read:
-  description: How many documents were read from the source, each leaf revision counted. Null where the release does not tell (yet).
+  description: Leaf revisions read from the source. Null while unknown.
   returned: success
   type: int
 docs_written:
-  description: How many of them the target took.
+  description: Revisions that the target accepted.
   returned: success
   type: int
 doc_write_failures:
-  description:
-    - How many it refused. More than 0 is a warning too.
-    - Releases from 3.0 on add up what earlier jobs between the two databases counted. This is taken off where it is known.
+  description: Revisions that the target rejected, which also causes a warning. Counts of earlier jobs are subtracted where known.
   returned: success
   type: int
 changes_pending:
-  description:
-    - How many documents the source has changed since, as it says itself. 0 means that the job has seen all.
-    - Null where that is not known, as of sources before 2.0 that have changes.
+  description: Documents changed in the source since the job's last sequence. Null if unknown, as for CouchDB 1 with pending changes.
   returned: success
   type: int
 reason:
-  description:
-    - V(system), the database belongs to its cluster; V(job), the job does not get on.
-    - Otherwise why a server could not be asked, see the notes.
+  description: V(system) for a cluster-local database, V(properties) if only one side is partitioned, V(job) for a stalled job,
+    or a value from the notes.
   returned: failure
   type: str
 """

@@ -9,13 +9,13 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: couchdb_security
-short_description: Give a replicated database of CouchDB the access rights of its source
+short_description: Copy the security object of a CouchDB database
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Copies the object C(_security) of a database, which no replication carries. A new database of release 3 is open to administrators only.
-  - The whole object is copied, as it is, and nothing is written where both are equal.
+  - Copies C(_security) unchanged if it differs. Replication does not carry it, and CouchDB 3 opens new databases to administrators
+    only.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.answers
@@ -25,23 +25,22 @@ attributes:
     description: Reads both objects, and predicts the change.
   diff_mode:
     support: full
-    description: The object of O(target), before and after. Not for several databases.
+    description: Shows the target's object before and after. Not available with O(databases).
 options:
   parallel:
-    description: How many of O(databases) are copied at once.
+    description: Number of O(databases) processed concurrently.
     type: int
     default: 10
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:
-  - An empty object, which databases of releases before 3 have until somebody sets it, opens the database to everybody. It does so in
-    release 3 too, once it is copied there.
-  - Apache CouchDB keeps the rights of Cloudant's API keys (C(cloudant)) and does not heed them.
-  - Release 3 refuses a change of C(_users), unless its configuration says otherwise (C([couchdb] users_db_security_editable)).
+  - An empty object, the default before 3.0, makes the database public in every version.
+  - Apache CouchDB stores the member C(cloudant) but ignores its permissions.
+  - CouchDB 3 rejects a change to C(_users) unless C([couchdb] users_db_security_editable) is true.
 """
 
 EXAMPLES = r"""
-- name: Give the copy the access rights of the original
+- name: Copy the access rights of a database
   dbfleet.upgrade.couchdb_security:
     source:
       host: old.example.com
@@ -57,18 +56,25 @@ EXAMPLES = r"""
 
 RETURN = r"""
 databases:
-  description:
-    - With O(databases), what follows for each of them, by name. On failure too.
-    - Of one that failed, C(failed), C(msg) and RV(reason).
+  description: With O(databases), the results below by database name, also on failure. A failed database has C(failed), C(msg)
+    and RV(reason).
   returned: when O(databases) is given
   type: dict
 security:
   description: The object that both databases have afterwards.
   returned: success
   type: dict
-  sample: {admins: {names: [], roles: [accounting-admin]}, members: {names: [clerk], roles: []}}
+  sample:
+    admins:
+      names: []
+      roles:
+        - accounting-admin
+    members:
+      names:
+        - clerk
+      roles: []
 reason:
-  description: Why a server could not be asked, or refused the change, see the notes.
+  description: The cause of the failure, see the notes.
   returned: failure
   type: str
 """

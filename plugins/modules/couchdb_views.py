@@ -9,15 +9,14 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: couchdb_views
-short_description: Have the views of databases of CouchDB or Cloudant Local built before somebody has to wait for them
+short_description: Build the views of CouchDB or Cloudant Local databases
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - No replication carries the views of a database, but their design documents only. A view is built when it is asked for, which can take
-    hours. Releases from 3.0 on begin by themselves; the module waits until they are done.
-  - Asks one view of each design document for no rows, which has all its views built. Search and geo indexes are not asked for.
-  - Shows how far it is where it runs on the controller.
+  - Replication carries design documents but not their indexes, and building those on the first query can take hours.
+  - Builds all views and Mango indexes, including partitioned ones, and waits for them. Search and geo indexes are not built.
+  - On the controller, the module prints its progress.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
@@ -25,10 +24,10 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says whether there are views that do not know all changes.
+    description: Reports whether any index is out of date.
 options:
   host:
-    description: Name or address of a node or of a load balancer, as seen from the host on which the module runs.
+    description: Name or address of a node or load balancer, as seen from the host that runs the module.
     type: str
     default: localhost
   databases:
@@ -37,11 +36,11 @@ options:
     elements: str
     required: true
   parallel:
-    description: Of how many databases views are built at once.
+    description: Number of databases processed concurrently.
     type: int
     default: 4
   limit:
-    description: Seconds for which the building may make no progress. It goes on afterwards, but nobody waits for it.
+    description: Seconds without progress after which the module stops waiting. The server keeps building.
     type: int
     default: 600
 seealso:
@@ -49,7 +48,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Have the views built before the applications come
+- name: Build the views before the switch
   dbfleet.upgrade.couchdb_views:
     host: new.example.com
     username: admin
@@ -60,22 +59,26 @@ EXAMPLES = r"""
 
 RETURN = r"""
 databases:
-  description: What was done, by the name of the database. On failure too.
+  description: Results by database name, also on failure.
   returned: always
   type: dict
   contains:
     changed:
-      description: Whether there were views that did not know all changes.
+      description: Whether an index was out of date.
       type: bool
     design_documents:
-      description: How many design documents have views.
+      description: Number of design documents with views.
       type: int
     failures:
-      description: Why views could not be built, by the id of their design document. The module does not fail for them.
+      description: Errors by design document id. They do not fail the task.
       type: dict
-  sample: {accounts: {changed: true, design_documents: 2, failures: {}}}
+  sample:
+    accounts:
+      changed: true
+      design_documents: 2
+      failures: {}
 reason:
-  description: Why a database could not be asked, see the notes.
+  description: The cause of the failure, see the notes.
   returned: failure
   type: str
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the feed of changes of a database of any size, and takes it up again where it breaks."""
+"""Streams a changes feed of any size, and resumes it after an interruption."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,25 +22,25 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PIECE = 1 << 20
-"""Bytes that are read and understood at once, some thousand rows."""
+"""Bytes parsed at once."""
 PAUSE = 1.0
 
-# Every release writes each row in a line of its own, and these around them. Clusters end the lines as HTTP does, CouchDB 1 does not.
-# A line break within a text is escaped.
+# Every version writes one row per line between these. Clusters end rows with CRLF, CouchDB 1 with LF.
+# Line breaks inside strings are escaped.
 HEAD = b'{"results":['
 END = b"\n],\n"
 
 
 def follow(client, database, since, retries, pause=time.sleep):
     # type: (Any, str, Any, int, Callable[[float], Any]) -> Iterator[Tuple[Rows, Any]]
-    """Rows from a sequence on, and the sequence up to which all are known then.
+    """Yield batches of rows, each with the sequence to resume from.
 
-    A feed that breaks is asked for again from there. Rows may come twice, as they may after a node of the cluster went away.
+    Rows can repeat after an interruption, or after a node left the cluster.
     """
     left = retries
     while True:
         try:
-            with session.explained(client.url, "the feed of changes of {0} to its end".format(database)):
+            with session.explained(client.url, "the complete changes feed of {0}".format(database)):
                 for rows, sequence, is_end in read(client.changes(database, since), PIECE):
                     if sequence is not None:
                         left, since = retries, sequence
@@ -59,7 +59,7 @@ def follow(client, database, since, retries, pause=time.sleep):
 
 def read(stream, size):
     # type: (Any, int) -> Iterator[Tuple[Rows, Any, bool]]
-    """The rows of one answer, piece by piece, each piece with its last sequence, and whether it is the last. ValueError if it breaks."""
+    """Yield batches of rows with their last sequence and an end flag. Raise ValueError if the response is truncated."""
     rest = stream.read(size)
     if not rest.startswith(HEAD):
         raise ValueError("it does not begin with {0}".format(HEAD.decode("ascii")))
@@ -72,7 +72,7 @@ def read(stream, size):
         piece = stream.read(size)
         if not piece:
             raise ValueError("it ends with {0!r}".format(rest[-200:]))
-        # The last line break stays in the rest: it may be the first character of the end.
+        # Keep the last line break: it can be the start of END.
         rows, _line_break, last = rest.rpartition(b"\n")
         found = _rows(rows)
         yield found, next((row["seq"] for row in reversed(found) if row["seq"] is not None), None), False
@@ -87,8 +87,8 @@ def _rows(text):
 def _broken(client, database, error):
     # type: (Any, str, ValueError) -> FleetError
     return FleetError(
-        "The feed of changes of {0} at {1} breaks off again and again: {2}".format(database, client.url, error),
+        "The changes feed of {0} at {1} was interrupted repeatedly: {2}".format(database, client.url, error),
         "a row for each document, and last_seq at the end",
-        "look for the reason in the log of the server",
+        "check the server's log",
         reason="server",
     )

@@ -131,7 +131,7 @@ class DatabaseApi(Api):
     def names(self, database):
         # type: (str) -> List[str]
         """Return all ids of a small database, or none if it does not exist."""
-        with self._parsing("the request for names of documents"):
+        with self._parsing("the request for document ids"):
             found = self.find(url_path(database, "_all_docs"))
             return [row["id"] for row in found["rows"]] if found else []
 
@@ -142,25 +142,12 @@ class DatabaseApi(Api):
         with self._parsing("the request for design documents"):
             return {row["id"]: row["doc"] for row in self._fetch(self.url, url_path(database, "_all_docs") + query)["rows"]}
 
-    def view(self, database, design, view):
-        # type: (str, str, str) -> None
-        """Asks a view for nothing, which has it built, and all others of its design document."""
-        name = design[len("_design/") :]
-        self._fetch(self.url, url_path(database, "_design", name, "_view", view) + "?limit=0&reduce=false")
-
     def unindexed(self, database, design):
         # type: (str, str) -> Optional[int]
         """Return how many changes a design document's index lags behind; None if the server does not report it."""
         with self._parsing("the request for views"):
             found = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
             return (found.get("updates_pending") or {}).get("total")
-
-    def local_documents(self, database):
-        # type: (str) -> Optional[List[str]]
-        """The names of the documents that no replication carries. None where the release (before 2.0) does not tell."""
-        with self._parsing("the request for local documents"):
-            found = self.find(url_path(database, "_local_docs"))
-            return None if found is None else [row["id"] for row in found["rows"]]
 
     def pending(self, database, since):
         # type: (str, Any) -> Optional[int]

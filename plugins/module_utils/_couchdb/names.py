@@ -2,19 +2,39 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Names by which databases and replications are known, for those who ask no server."""
+"""Names of system databases and replication documents, and the selection of databases by pattern."""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import fnmatch
+import re
+
 from ansible.module_utils.common.text.converters import to_native
 
-OF_THE_CLUSTER = ("_replicator", "_global_changes", "_dbs", "_nodes", "dbs", "nodes")
-"""Databases that each cluster has for itself. A copy of the first would start the jobs of the old cluster a second time."""
+try:
+    from typing import Iterable, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+USERS, REPLICATOR = "_users", "_replicator"
+AUTH_DESIGN = "_design/_auth"
+BUILT_IN = {USERS: AUTH_DESIGN, REPLICATOR: "_design/_replicator"}
+"""Design documents that every server writes itself, with content that depends on its version."""
+CLUSTER_LOCAL = (REPLICATOR, "_global_changes", "_dbs", "_nodes")
+"""Databases that must stay in their cluster. A copy of _replicator would run every job twice."""
 
 
-def document_name(url, here, there):
+def document_name(url, source, target):
     # type: (str, str, str) -> str
-    """The name of a job's document. url is that of the source, and so are all its jobs found again."""
-    return "dbfleet {0} {1} {2}".format(url, to_native(here), to_native(there))
+    """Return the id of the replication document for two databases. url is the source server's."""
+    return "dbfleet {0} {1} {2}".format(url, to_native(source), to_native(target))
+
+
+def matching(names, patterns):
+    # type: (Iterable[str], Iterable[str]) -> List[str]
+    """Return the names that match a shell pattern. Plain names are looked up, because a batch can list thousands."""
+    plain = set(patterns)
+    globs = [re.compile(fnmatch.translate(pattern)) for pattern in plain if re.search(r"[*?[]", pattern)]
+    return [name for name in names if name in plain or any(glob.match(name) for glob in globs)]

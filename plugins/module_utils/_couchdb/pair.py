@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Databases of an old cluster, and those of a new cluster that are to become their copies."""
+"""Options and parallel execution for modules that work on databases of a source and a target."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,26 +21,26 @@ try:
 
     Found = Dict[str, Any]
     Tell = Callable[[Found], Any]
-    """Gets the progress of a database, or of all of them, every few seconds."""
+    """Receives the progress every few seconds."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OPTIONS = dict(SERVER, host={"type": "str", "required": True})
 
-TOLD = 5.0
-"""Seconds between two words of progress."""
+PROGRESS_INTERVAL = 5.0
+"""Seconds between progress reports."""
 SHOWN = 3
-"""So many databases that failed are explained in the message."""
-ENOUGH = 10
-"""After so many failures no further database is begun: it would most likely be another one, and each may take minutes."""
+"""Failures explained in the error message."""
+MAX_FAILURES = 10
+"""No database is started after this many failures, each of which can take minutes."""
 
 CLOCK = getattr(time, "monotonic", time.time)
-"""Python 2.7 has only the one that can be set back."""
+"""Python 2.7 has no monotonic clock."""
 
 
 def spec(parallel, **more):
     # type: (int, Any) -> Found
-    """The arguments of AnsibleModule for a module that works on one database, or on several with so many of them at once."""
+    """Return AnsibleModule's arguments. parallel is the default number of concurrent databases."""
     arguments = {
         "source": {"type": "dict", "required": True, "options": OPTIONS},
         "target": {"type": "dict", "required": True, "options": OPTIONS},
@@ -58,54 +58,51 @@ def spec(parallel, **more):
 
 def databases(params):
     # type: (Found) -> Tuple[str, str]
-    """The names in source and target."""
+    """Return the database's names in source and target."""
     return params["database"], params["target_database"] or params["database"]
 
 
 def silent(_progress):
     # type: (Found) -> None
-    """Where nobody looks."""
+    """Discard the progress."""
 
 
 def for_each(params, answer, tell=silent):
     # type: (Found, Callable[[Found, Tell], Found], Tell) -> Found
-    """What a module returns for its database, or for each of several. answer: makes that out of the parameters for one.
-
-    One that fails does not keep the others from being done, but many do.
-    """
+    """Return answer's result for one database, or for each of several. A few failures do not stop the others."""
     if params["databases"] is None:
         return answer(params, tell)
     names = sorted(set(params["databases"]))
-    answers, failed, at_work = {}, [], {}  # type: Found, List[str], Found
+    results, failed, running = {}, [], {}  # type: Found, List[str], Found
 
-    def of_one(name):
+    def run_one(name):
         # type: (str) -> None
-        if len(failed) >= ENOUGH:
+        if len(failed) >= MAX_FAILURES:
             return
-        at_work[name] = {}
+        running[name] = {}
         try:
-            answers[name] = answer(dict(params, database=name), lambda progress: at_work.update({name: progress}))
+            results[name] = answer(dict(params, database=name), lambda progress: running.update({name: progress}))
         except FleetError as error:
-            answers[name] = dict(error.facts, failed=True, msg=str(error))
+            results[name] = dict(error.facts, failed=True, msg=str(error))
             failed.append(name)
-        del at_work[name]
+        del running[name]
 
-    _side_by_side(names, params["parallel"], of_one, lambda: tell(_progress(names, answers, at_work)))
+    _run_parallel(names, params["parallel"], run_one, lambda: tell(_progress(names, results, running)))
     if failed:
-        raise _failure(sorted(failed), answers, names)
-    # Ansible shows those of the task only.
-    warnings = [warning for name in names for warning in answers[name].pop("warnings", [])]
-    return {"changed": any(found["changed"] for found in answers.values()), "databases": answers, "warnings": warnings}
+        raise _failure(sorted(failed), results, names)
+    # Ansible displays only top-level warnings.
+    warnings = [warning for name in names for warning in results[name].pop("warnings", [])]
+    return {"changed": any(found.get("changed") for found in results.values()), "databases": results, "warnings": warnings}
 
 
-def _side_by_side(names, parallel, work, tell):
+def _run_parallel(names, parallel, work, tell):
     # type: (List[str], int, Callable[[str], None], Callable[[], Any]) -> None
-    """So many at once. Whatever tell raises ends it."""
+    """Run work for each name. An exception from tell aborts it."""
     pool = ThreadPool(max(1, min(parallel, len(names))))
     try:
         working = pool.map_async(work, names, chunksize=1)
         while not working.ready():
-            working.wait(TOLD)
+            working.wait(PROGRESS_INTERVAL)
             if not working.ready():
                 tell()
         working.get()
@@ -113,17 +110,17 @@ def _side_by_side(names, parallel, work, tell):
         pool.terminate()
 
 
-def _progress(names, answers, at_work):
+def _progress(names, results, running):
     # type: (List[str], Found, Found) -> Found
-    """How many are done, and how far one of those is that tell."""
-    telling = sorted((name, progress) for name, progress in at_work.copy().items() if progress)
-    name, progress = telling[0] if telling else ("", {})
-    return {"databases_done": len(answers), "databases_total": len(names), "database": name, "progress": progress}
+    """Return the number of completed databases and the progress of a running one."""
+    reporting = sorted((name, progress) for name, progress in running.copy().items() if progress)
+    name, progress = reporting[0] if reporting else ("", {})
+    return {"databases_done": len(results), "databases_total": len(names), "database": name, "progress": progress}
 
 
-def _failure(failed, answers, names):
+def _failure(failed, results, names):
     # type: (List[str], Found, List[str]) -> FleetError
-    left = len(names) - len(answers)
-    found = ["{0} of {1} databases failed{2}".format(len(failed), len(names), ", and {0} were not begun".format(left) if left else "")]
-    found += ["{0}: {1}".format(to_native(name), answers[name]["msg"].rstrip(".")) for name in failed[:SHOWN]]
-    return FleetError(". ".join(found), reason=answers[failed[0]].get("reason"), databases=answers)
+    left = len(names) - len(results)
+    found = ["{0} of {1} databases failed{2}".format(len(failed), len(names), ", and {0} were not started".format(left) if left else "")]
+    found += ["{0}: {1}".format(to_native(name), results[name]["msg"].rstrip(".")) for name in failed[:SHOWN]]
+    return FleetError(". ".join(found), reason=results[failed[0]].get("reason"), databases=results)

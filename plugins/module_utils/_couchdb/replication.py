@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A job of the replicator of the new cluster, which fetches a database from the old one.
+"""Runs a job in the target's replicator, which pulls one database from the source.
 
-Its document has a name made of where the data comes from and goes to, so that whoever asks for the same finds the same job.
+The job's document id is derived from both ends, so a repeated call finds the same job.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -13,17 +13,19 @@ __metaclass__ = type
 
 import base64
 import calendar
-import re
 import time
 from threading import Lock
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_PROXY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import long_ids, pair, users, validation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import SCHEDULER
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import OF_THE_CLUSTER, document_name
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import sequence_number
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import create_target
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import CLUSTER_LOCAL, REPLICATOR, USERS, document_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from urllib.parse import unquote
@@ -43,54 +45,63 @@ SPEC = pair.spec(
     continuous={"type": "bool", "default": False},
     since_seq={"type": "str"},
     limit={"type": "int", "default": 600},
+    in_use={"type": "list", "elements": "str", "default": []},
+    former_sources={"type": "list", "elements": "str", "default": []},
 )
 
-JOBS = "_replicator"
 STATES = {None: "initializing", "triggered": "running"}
-"""What a scheduler does not know for a moment, and what the documents of releases without one (before 2.1) call otherwise."""
-AT_WORK = ("running", "pending", "crashing")
-GOING = (None, "initializing", "triggered", "running", "pending")
-"""A job that crashes waits ever longer before it tries again. It is better begun anew."""
+"""Maps a state that the scheduler does not know yet, and the name used before 2.1."""
+ACTIVE = ("running", "pending", "crashing")
+HEALTHY = (None, "initializing", "triggered", "running", "pending")
+"""States worth waiting for. A crashing job backs off exponentially, so it is restarted instead."""
 COUNTS = ("docs_read", "docs_written", "doc_write_failures")
-ADDS_UP = (3, 0)
-"""From this release on a job counts what earlier ones between the two databases were refused, and will do so for ever."""
+CUMULATIVE_STATS = (3, 0)
+"""From this version on, a job's doc_write_failures includes those of earlier jobs between the same databases."""
 REFUSED_BEFORE = "refused_before"
-"""Where our document keeps that number. CouchDB does not mind."""
+"""The member of our document that stores that earlier count."""
 
+REMEDIES = (
+    (("unauthorized", "forbidden"), "check that both users are server administrators"),
+    (("tls_alert", "certificate"), "make the target's replicator trust the certificates of both servers"),
+    (("nxdomain", "conn_failed", "econnrefused", "db_not_found"), "check that the target reaches both servers by the given names and ports"),
+    (("too_large", "too_long"), "raise the size limits of the target"),
+)
+STALLED = 10.0
+"""Seconds without progress after which the source is searched for ids that the replicator cannot handle."""
 PAUSES = (0.3, 5.0)
-"""Seconds between two looks at a job, at first and at last. A job begins up to five seconds late, by CouchDB's own wish."""
+"""First and longest polling interval. CouchDB delays the start of a job by up to five seconds."""
 
 
 def wanted(source, target, params):
     # type: (Any, Any, Found) -> Found
-    """The document of the job."""
+    """Return the replication document."""
     here, there = pair.databases(params)
     since = params["since_seq"]
     document = {
         "_id": document_name(source.url, here, there),
-        "source": _end(source.address(here), params["source"]),
-        "target": _end(target.address(there), params["target"]),
+        "source": _endpoint(source.address(here), params["source"]),
+        "target": _endpoint(target.address(there), params["target"]),
         "create_target": True,
         "continuous": params["continuous"],
     }
     if since is not None:
-        # A source before 2.0 understands numbers only, and gets what stands here.
+        # The value is passed on unchanged, and CouchDB 1 accepts only numbers.
         document["since_seq"] = int(since) if since.isdigit() else since
     return document
 
 
-def _end(url, server):
+def _endpoint(url, server):
     # type: (str, Found) -> Found
-    """One end of a replication. All releases understand this header, and show it to administrators and the document's owner only."""
+    """Return an endpoint. Every version accepts this header, and shows it only to administrators and the document's owner."""
     if not server["username"]:
         return {"url": url}
     user = u":".join(to_text(server[name] or "") for name in ("username", "password"))
     return {"url": url, "headers": {"Authorization": "Basic " + to_native(base64.b64encode(to_bytes(user)))}}
 
 
-def _own(document):
+def _definition(document):
     # type: (Found) -> Found
-    """What a document asks for: it without what the server adds, and without what we keep in it."""
+    """Return a document without the server's members and our bookkeeping."""
     return {
         name: value
         for name, value in document.items()
@@ -98,8 +109,8 @@ def _own(document):
     }
 
 
-class Others(object):
-    """The jobs that others began, asked for once: where there are thousands, the answer is long."""
+class JobList(object):
+    """The scheduler's list of all jobs, fetched once because it can be long."""
 
     def __init__(self):
         # type: () -> None
@@ -114,16 +125,15 @@ class Others(object):
             return self._jobs
 
 
-def _reached(info):
+def _progress(info):
     # type: (Found) -> int
-    """A number that grows as long as a job gets on. One that crashes begins again at its last checkpoint, and says nothing meanwhile."""
-    sequence = re.search(r"\d+", str(info.get("through_seq")))
+    """Return a number that grows while a job makes progress."""
     counts = [info.get(name) or 0 for name in COUNTS + ("revisions_checked",)]
-    return sum(counts) + (int(sequence.group(0)) if sequence else 0)
+    return sum(counts) + sequence_number(info.get("through_seq"))
 
 
-class Patience(object):
-    """Waits for a job. limit: seconds for which it may make no progress; it may crash for a quarter of them, which is two attempts."""
+class Poller(object):
+    """Polls a job. It may stall for limit seconds, or crash for a quarter of that, which allows two attempts."""
 
     def __init__(self, limit, clock, sleep):
         # type: (float, Callable[[], float], Callable[[float], Any]) -> None
@@ -131,16 +141,26 @@ class Patience(object):
         self._clock = clock
         self._sleep = sleep
         self._pause = PAUSES[0]
-        self._reached = -1
+        self._progress = -1
         self._since = clock()
 
-    def has(self, job):
+    def idle(self):
+        # type: () -> float
+        """Return the seconds since the last progress."""
+        return self._clock() - self._since
+
+    def reset(self):
+        # type: () -> None
+        """Start over for a new job, whose counters can be lower."""
+        self._progress, self._since, self._pause = -1, self._clock(), PAUSES[0]
+
+    def wait(self, job):
         # type: (Found) -> bool
-        """Whether to look again, a while later."""
-        reached = _reached(job.get("info") or {})
-        if reached > self._reached:
-            self._reached, self._since = reached, self._clock()
-        if self._clock() - self._since >= self._limit / (1.0 if job["state"] in GOING else 4.0):
+        """Sleep and return True, or return False once the limit is reached."""
+        reached = _progress(job.get("info") or {})
+        if reached > self._progress:
+            self._progress, self._since = reached, self._clock()
+        if self.idle() >= self._limit / (1.0 if job["state"] in HEALTHY else 4.0):
             return False
         self._sleep(self._pause)
         self._pause = min(1.5 * self._pause, PAUSES[1])
@@ -151,138 +171,180 @@ class Replication(object):
     """The job for one database. source and target are clients."""
 
     def __init__(self, source, target, params, others):
-        # type: (Any, Any, Found, Others) -> None
+        # type: (Any, Any, Found, JobList) -> None
         self._source = source
         self._target = target
         self._databases = pair.databases(params)
         self._wanted = wanted(source, target, params)
+        self._params = params
         self._others = others
         self._refused_before = 0
 
     def ensure(self, state, check_mode):
         # type: (str, bool) -> Found
-        found, job = self._look()
         if state == "absent":
-            return self._remove(found, check_mode)
-        is_same = not found or _own(found) == self._wanted
-        if job and is_same and not self._is_void(job):
-            return dict(self._told(job), changed=False)
-        return self._begin(found, check_mode)
+            return self._remove(check_mode)
+        found, job = self._find()
+        is_same = not found or _definition(found) == self._wanted
+        if job and is_same and not self._is_obsolete(job):
+            return dict(self._status(job), changed=False)
+        self._prepare(check_mode)
+        return self._begin(check_mode)
 
-    def complete(self, check_mode, patience, tell):
-        # type: (bool, Patience, pair.Tell) -> Found
-        """Has the target hold what the source held when this was called, but for what it refuses."""
-        found, job = self._look()
-        # From where it began does not matter, unless this is asked for.
+    def complete(self, check_mode, poller, tell):
+        # type: (bool, Poller, pair.Tell) -> Found
+        """Wait until the target has what the source had at this call, except for rejected documents."""
+        try:
+            result = self._catch_up(check_mode, poller, tell)
+        finally:
+            restored = self._restore_validation(check_mode)
+        is_users = self._databases[1] == USERS and not check_mode
+        resolved = is_users and users.resolve_auth_conflict(self._source, self._target, *self._databases)
+        return dict(result, changed=result["changed"] or restored or resolved)
+
+    def _catch_up(self, check_mode, poller, tell):
+        # type: (bool, Poller, pair.Tell) -> Found
+        found, job = self._find()
+        # The starting sequence matters only if the caller names one.
         same = [self._wanted] if "since_seq" in self._wanted else [self._wanted, dict(self._wanted, **_since(found))]
-        is_joined = job is not None and job["state"] in GOING and (not found or _own(found) in same)
+        is_joined = job is not None and job["state"] in HEALTHY and (not found or _definition(found) in same)
         if job and is_joined:
             if check_mode:
-                return dict(self._told(job), changed=True)
-            job = self._wait(job["doc_id"], patience, tell)
-        told = self._told(job) if job else {}
-        if job and self._has_all(job, told) and ((found and is_joined) or "since_seq" not in self._wanted):
-            return dict(told, changed=False)
-        if told.get("doc_write_failures"):
-            # Nobody comes back to them otherwise.
+                return dict(self._status(job), changed=True)
+            job = self._wait(job["doc_id"], poller, tell)
+        status = self._status(job) if job else {}
+        if job and self._is_current(job, status) and ((found and is_joined) or "since_seq" not in self._wanted):
+            return dict(status, changed=False)
+        if status.get("doc_write_failures"):
+            # The replicator never retries rejected documents.
             self._wanted.setdefault("since_seq", 0)
-        begun = self._begin(found, check_mode)
-        return begun if check_mode else dict(self._told(self._wait(begun["document"], patience, tell)), changed=True)
+        self._prepare(check_mode)
+        if check_mode:
+            return self._begin(check_mode)
+        is_exempt = validation.exempt(self._source, self._target, self._databases, self._params["target"]["username"])
+        status = self._run(poller, tell)
+        # The server reloads validation functions asynchronously, so the first batch can still have met the old ones.
+        if status["doc_write_failures"] and (long_ids.copy(self._source, self._target, self._databases) or is_exempt):
+            self._wanted.setdefault("since_seq", 0)
+            status = self._run(poller, tell)
+        return dict(status, changed=True)
 
-    def _look(self):
+    def _run(self, poller, tell):
+        # type: (Poller, pair.Tell) -> Found
+        self._start()
+        return self._status(self._wait(self._wanted["_id"], poller, tell))
+
+    def _restore_validation(self, check_mode):
+        # type: (bool) -> bool
+        return validation.restore(self._target, self._databases[1], self._databases[1] not in self._params["in_use"], check_mode)
+
+    def _find(self):
         # type: () -> Tuple[Optional[Found], Optional[Found]]
-        """Our document, and what is known of its job, or of one of others that does the same."""
-        found = self._target.document(JOBS, self._wanted["_id"])
+        """Return our document and its job, or else an equivalent job of another user."""
+        found = self._target.document(REPLICATOR, self._wanted["_id"])
         self._refused_before = (found or {}).get(REFUSED_BEFORE, 0)
-        return found, self._job(found) if found else self._of_others()
+        return found, self._job(found) if found else self._foreign_job()
 
-    def _has_all(self, job, told):
+    def _is_current(self, job, status):
         # type: (Found, Found) -> bool
-        """Whether a job is completed, nothing was refused, and the source has not changed since."""
-        is_completed = job["state"] == "completed" and not self._is_void(job)
-        return is_completed and told["changes_pending"] == 0 and not told["doc_write_failures"]
+        """Return whether a job completed without rejections and the source has not changed since."""
+        is_completed = job["state"] == "completed" and not self._is_obsolete(job)
+        return is_completed and status["changes_pending"] == 0 and not status["doc_write_failures"]
 
-    def _wait(self, name, patience, tell):
-        # type: (str, Patience, pair.Tell) -> Found
+    def _wait(self, name, poller, tell):
+        # type: (str, Poller, pair.Tell) -> Found
+        poller.reset()
+        searched = name != self._wanted["_id"]
         while True:
-            job = self._job(self._target.document(JOBS, name) or {"_id": name})
+            job = self._job(self._target.document(REPLICATOR, name) or {"_id": name})
             if job["state"] == "completed":
                 return job
             info = job.get("info") or {}
             tell({"docs_read": info.get("docs_read") or 0, "state": job["state"]})
-            if job["state"] == "failed" or not patience.has(job):
+            keep_waiting = job["state"] != "failed" and poller.wait(job)
+            if not searched and job["state"] in ("running", "crashing") and (poller.idle() >= STALLED or not keep_waiting):
+                searched = True
+                if long_ids.copy(self._source, self._target, self._databases):
+                    self._start()
+                    poller.reset()
+                    continue
+            if not keep_waiting:
                 raise _stuck(self._databases[0], job)
 
-    def _begin(self, found, check_mode):
-        # type: (Optional[Found], bool) -> Found
-        self._check()
+    def _begin(self, check_mode):
+        # type: (bool) -> Found
         if not check_mode:
-            self._start(found)
-        return dict(self._told({"doc_id": self._wanted["_id"], "state": "initializing"}), changed=True)
+            self._start()
+        return dict(self._status({"doc_id": self._wanted["_id"], "state": "initializing"}), changed=True)
 
-    def _remove(self, found, check_mode):
-        # type: (Optional[Found], bool) -> Found
-        if found and not check_mode:
-            self._target.remove(JOBS, found)
-        return dict(self._told({"doc_id": self._wanted["_id"], "state": "absent"}), changed=bool(found))
+    def _remove(self, check_mode):
+        # type: (bool) -> Found
+        names = {document_name(url, *self._databases) for url in [self._source.url] + self._params["former_sources"]}
+        found = [document for document in (self._target.document(REPLICATOR, name) for name in sorted(names)) if document]
+        for document in () if check_mode else found:
+            self._target.remove(REPLICATOR, document)
+        restored = self._restore_validation(check_mode)
+        return dict(self._status({"doc_id": self._wanted["_id"], "state": "absent"}), changed=bool(found) or restored)
 
-    def _start(self, found):
-        # type: (Optional[Found]) -> None
-        """Releases without a scheduler refuse to change the document of a job, and so it is made anew."""
+    def _start(self):
+        # type: () -> None
+        """Recreate the document, because versions before 2.1 do not allow an update."""
+        found = self._target.document(REPLICATOR, self._wanted["_id"])
         counted = self._counted(self._job(found)) if found else 0
         if found:
-            self._target.remove(JOBS, found)
-        self._refused_before = counted if self._target.api() >= ADDS_UP else 0
+            self._target.remove(REPLICATOR, found)
+        self._refused_before = counted if self._target.api() >= CUMULATIVE_STATS else 0
         kept = {REFUSED_BEFORE: self._refused_before} if self._refused_before else {}
-        self._target.save(JOBS, dict(self._wanted, **kept))
+        self._target.save(REPLICATOR, dict(self._wanted, **kept))
 
     @staticmethod
     def _counted(job):
         # type: (Found) -> int
         return (job.get("info") or {}).get("doc_write_failures") or 0
 
-    def _check(self):
-        # type: () -> None
-        if set(self._databases) & set(OF_THE_CLUSTER):
+    def _prepare(self, check_mode):
+        # type: (bool) -> None
+        if set(self._databases) & set(CLUSTER_LOCAL):
             raise FleetError(
-                "{0} belongs to its own cluster".format(to_native(self._databases[0])),
-                "a database with data",
-                "leave it out, and write the documents of its jobs anew where it is _replicator",
+                "{0} is a system database and must stay in its cluster".format(to_native(min(self._databases))),
+                remedy="leave it out; recreate the documents of _replicator by hand",
                 reason="system",
             )
         if not self._target.is_admin():
             raise FleetError(
-                "The user of the target is no server administrator, so that it would refuse all design documents",
-                "the right to write them",
-                "set username and password of target to those of an administrator",
+                "The target user is not a server administrator and cannot write design documents",
+                remedy="set the target's username and password to those of an administrator",
                 reason="credentials",
             )
+        create_target(self._source, self._target, self._databases, check_mode)
 
     def _job(self, document):
         # type: (Found) -> Found
-        """What the scheduler says of a document, or the document itself where there is none."""
+        """Return a job's status from the scheduler, or from its document before 2.1."""
         name = document["_id"]
         if self._target.api() >= SCHEDULER:
-            return self._target.replication(name) or {"doc_id": name, "state": "initializing"}
+            job = self._target.replication(name) or {"doc_id": name, "state": "initializing"}
+            # Before 3.0, the info of a failing job is the error text.
+            return job if isinstance(job.get("info") or {}, dict) else dict(job, info={"error": job["info"]})
         info = dict(document.get("_replication_stats") or {}, error=document.get("_replication_state_reason"))
         return {"doc_id": name, "state": document.get("_replication_state"), "info": info}
 
-    def _of_others(self):
+    def _foreign_job(self):
         # type: () -> Optional[Found]
-        """A job that somebody else began, and that does the same. A second one would be refused."""
+        """Return another user's equivalent job. The server would reject a duplicate."""
         if self._target.api() < SCHEDULER:
             return None
-        return next((job for job in self._others.of(self._target) if job["state"] in AT_WORK and self._is_same(job)), None)
+        return next((job for job in self._others.of(self._target) if job["state"] in ACTIVE and self._is_same(job)), None)
 
     def _is_same(self, job):
         # type: (Found) -> bool
-        """The name of a job at work ends with its options: +continuous+create_target."""
-        ends = all(_plain(job[end]) == _plain(self._wanted[end]["url"]) for end in ("source", "target"))
+        """The id of an active job ends with its options: +continuous+create_target."""
+        ends = all(_normalized(job[end]) == _normalized(self._wanted[end]["url"]) for end in ("source", "target"))
         return ends and ("+continuous" in job["id"]) == self._wanted["continuous"]
 
-    def _is_void(self, job):
+    def _is_obsolete(self, job):
         # type: (Found) -> bool
-        """Whether a job is completed whose target was deleted since, and maybe made anew (from 3.0 on, databases know when)."""
+        """Return whether a completed job's target was deleted or, from 3.3 on, recreated."""
         if job["state"] != "completed":
             return False
         try:
@@ -291,27 +353,27 @@ class Replication(object):
             if error.facts["reason"] != "not-found":
                 raise
             return True
-        if self._target.api() < NODE_PROXY:
+        if self._target.api() < (3, 0):
             return False
         return int(made) > calendar.timegm(time.strptime(job["last_updated"], "%Y-%m-%dT%H:%M:%SZ"))
 
-    def _told(self, job):
+    def _status(self, job):
         # type: (Found) -> Found
         info = job.get("info") or {}
-        told = {name: info.get(name) for name in COUNTS}
-        if told["doc_write_failures"]:
-            # Fewer than before: the target was made anew, and nobody remembers.
-            refused_now = told["doc_write_failures"] - self._refused_before
-            told["doc_write_failures"] = refused_now if refused_now >= 0 else told["doc_write_failures"]
+        status = {name: info.get(name) for name in COUNTS}
+        if status["doc_write_failures"]:
+            # A lower count means that the target was recreated.
+            refused_now = status["doc_write_failures"] - self._refused_before
+            status["doc_write_failures"] = refused_now if refused_now >= 0 else status["doc_write_failures"]
         state = STATES.get(job["state"], job["state"])
-        told.update(document=job["doc_id"], state=state, error=info.get("error"), changes_pending=self._pending(info))
-        if told["doc_write_failures"]:
-            told["warnings"] = [str(refused(self._databases[1], told["doc_write_failures"]))]
-        return told
+        status.update(document=job["doc_id"], state=state, error=info.get("error"), changes_pending=self._pending(info))
+        if status["doc_write_failures"]:
+            status["warnings"] = [str(refused(self._databases[1], status["doc_write_failures"]))]
+        return status
 
     def _pending(self, info):
         # type: (Found) -> Optional[int]
-        """The replicator itself mostly says null."""
+        """Query the source, because the replicator usually reports null."""
         since = info.get("through_seq") or info.get("checkpointed_source_seq")
         return None if since is None else self._source.pending(self._databases[0], since)
 
@@ -319,42 +381,39 @@ class Replication(object):
 def refused(database, count):
     # type: (str, int) -> FleetError
     return FleetError(
-        "{0} refused {1} documents".format(to_native(database), count),
-        "all to be written",
-        "look for a validate_doc_update that forbids them, and for documents larger than max_document_size. The replicator does not come"
-        " back to them by itself: replicate again with since_seq 0, as state=completed does. couchdb_compare names what is missing",
+        "{0} rejected {1}".format(to_native(database), plural(count, "document")),
+        remedy="check the target's validate_doc_update functions and size limits, and that it can compile the design documents. Then"
+        " replicate again with since_seq 0, as state=completed does. couchdb_compare names the missing documents",
     )
 
 
 def _stuck(database, job):
     # type: (str, Found) -> FleetError
-    error = (job.get("info") or {}).get("error")
+    error = to_native((job.get("info") or {}).get("error") or "")
+    remedy = next((text for words, text in REMEDIES if any(word in error for word in words)), "look up the job in the target's log")
     return FleetError(
-        "The replication of {0} does not get on. It is {1}{2}".format(
-            to_native(database), job["state"], ": {0}".format(to_native(error)) if error else ""
-        ),
-        "a job that is completed",
-        "see that the new cluster reaches both servers by the names that it was given, and its log. The job stays, and is joined next time",
+        "The replication of {0} makes no progress. It is {1}{2}".format(to_native(database), job["state"], error and ": " + error[:400]),
+        remedy=remedy + ". The next call resumes the job",
         reason="job",
     )
 
 
 def _since(document):
     # type: (Optional[Found]) -> Found
-    """From where the job of a document began: wherever it was, it gets to the end."""
+    """Return a document's since_seq member, if any."""
     return {"since_seq": document["since_seq"]} if document and "since_seq" in document else {}
 
 
-def _plain(url):
+def _normalized(url):
     # type: (str) -> str
-    """A URL as it can be compared: with a slash at the end or without, and whatever is escaped."""
+    """Normalize escaping and the trailing slash."""
     return unquote(url).rstrip("/")
 
 
 def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, tell=pair.silent):
     # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any], pair.Tell) -> Found
-    """What couchdb_replication returns. connect makes a client out of the options of a server."""
-    others = Others()
+    """Return the result of couchdb_replication."""
+    others = JobList()
 
     def answer(one, tell):
         # type: (Found, pair.Tell) -> Found
@@ -362,7 +421,20 @@ def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, t
             raise FleetError("A continuous job is never completed", "continuous=false", "use state=present", reason="job")
         job = Replication(connect(one["source"]), connect(one["target"]), one, others)
         if one["state"] == "completed":
-            return job.complete(check_mode, Patience(one["limit"], clock, sleep), tell)
+            return job.complete(check_mode, Poller(one["limit"], clock, sleep), tell)
         return job.ensure(one["state"], check_mode)
 
-    return pair.for_each(params, answer, tell)
+    result = pair.for_each(dict(params, in_use=set(params["in_use"])), answer, tell)
+    if params["state"] == "absent" and result["changed"] and not check_mode:
+        _compact(connect(params["target"]))
+    return result
+
+
+def _compact(target):
+    # type: (Any) -> None
+    """Drop the old revisions of deleted replication documents, which still hold the passwords. Cloudant does not allow it."""
+    try:
+        target.request("POST", url_path(REPLICATOR, "_compact"), {})
+    except FleetError as error:
+        if "http_status" not in error.facts:
+            raise

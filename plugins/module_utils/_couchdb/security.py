@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Who may use a database: its object _security, which no replication carries."""
+"""Copies a database's security object, which replication does not carry."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,7 +21,7 @@ SPEC = pair.spec(10)
 
 def copy(params, connect, check_mode):
     # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
-    """What couchdb_security returns. connect makes a client out of the options of a server."""
+    """Return the result of couchdb_security."""
     return pair.for_each(params, lambda one, _tell: _copy(one, connect, check_mode))
 
 

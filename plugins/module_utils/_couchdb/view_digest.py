@@ -96,7 +96,7 @@ class Reader(object):
     def rows(self, index):
         # type: (Index) -> Iterator[Tuple[int, int, int]]
         """Yield the hashes of id, key and whole row. Search indexes have no rows to list."""
-        for path in self._paths(index) if index.endpoint == "_view" else ():
+        for path in self.paths(index) if index.endpoint == "_view" else ():
             for row in self._pages(path + "?reduce=false"):
                 key = _normalized(row["key"])
                 yield hashed(row["id"]), hashed(key), hashed([row["id"], key, _normalized(row["value"])])
@@ -107,13 +107,13 @@ class Reader(object):
         if index.endpoint != "_view":
             if not self._has_service(index.endpoint[1:]):
                 return {"error": "no {0} service".format(index.endpoint[1:])}
-            results = (self._client.request("GET", path + SEARCH_QUERY) for path in self._paths(index))
+            results = (self._client.request("GET", path + SEARCH_QUERY) for path in self.paths(index))
             return {"rows": sum(result.get("total_rows", result.get("total_hits", 0)) for result in results)}
         if not index.reduce or index.reduce == "_count":
             return {}
         # Built-in reducers do not depend on the query server, so a few groups show that they accept the values.
         query = "?group=true" + ("&limit=10" if _encode(index.reduce).startswith('"_') else "")
-        groups = (row for path in self._paths(index) for row in self._client.rows(path + query))
+        groups = (row for path in self.paths(index) for row in self._client.rows(path + query))
         return {"reduce": sum(hashed([_normalized(row["key"]), _normalized(row["value"], True)]) for row in groups) % HASH_RANGE}
 
     def _has_service(self, feature):
@@ -134,8 +134,9 @@ class Reader(object):
             if count == skip or count >= (header.get("total_rows") or 0):
                 return
 
-    def _paths(self, index):
+    def paths(self, index):
         # type: (Index) -> Iterable[str]
+        """Return the path of an index, or one path per partition."""
         if not index.partitioned:
             return [index_path(self._database, index, None)]
         if self._partitions is None:

@@ -6,9 +6,10 @@ cloudant_to_new_cluster_finish: false
 cloudant_to_new_cluster_parallel: 25
 cloudant_to_new_cluster_limit: 600
 cloudant_to_new_cluster_watch: 10
+cloudant_to_new_cluster_sample: 100
 cloudant_to_new_cluster_work_dir: ""
 cloudant_to_new_cluster_nodes: "{{ groups['cloudant_new'] | default([]) }}"
-# The old cluster, by the variables of the role cloudant_db.
+# The old cluster uses the variables of the role cloudant_db.
 cloudant_db_host: ""
 cloudant_db_port: 5984
 cloudant_db_ssl: false

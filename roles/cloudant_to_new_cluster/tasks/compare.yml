@@ -1,39 +1,42 @@
 ---
-- name: Compare what was not compared yet
-  ansible.builtin.include_tasks: prove.yml
+- name: Compare the pending databases
+  ansible.builtin.include_tasks: compare_databases.yml
+
+- name: Copy missing documents
+  ansible.builtin.include_tasks: recopy.yml
+  when: __cloudant_to_new_cluster_comparison | dbfleet.upgrade.cloudant_to_new_cluster('lacking') | length > 0
+
+- name: Assess the comparison
+  ansible.builtin.set_fact:
+    cloudant_to_new_cluster_scene: "{{ cloudant_to_new_cluster_scene
+      | dbfleet.upgrade.cloudant_to_new_cluster('assess', __cloudant_to_new_cluster_comparison, fleet_accept | dbfleet.upgrade.fleet('as_list')) }}"
+
+- name: Record the verified databases
+  ansible.builtin.include_tasks: save_state.yml
+
+- name: Check the old cluster for changes during the run
+  ansible.builtin.include_tasks: query.yml
   vars:
-    cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_open }}"
+    __cloudant_to_new_cluster_state: "{{ cloudant_to_new_cluster_scene.state }}"
+    __cloudant_to_new_cluster_detailed: [source]
 
-- name: Bring over what the new cluster lacks all the same
-  ansible.builtin.include_tasks: heal.yml
-  when: __cloudant_to_new_cluster_proof | dbfleet.upgrade.cloudant_to_new_cluster('lacking') | length > 0
+- name: Apply the verdict
+  vars:
+    __cloudant_to_new_cluster_verdict: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('verdict',
+      __cloudant_to_new_cluster_source, __cloudant_to_new_cluster_target, fleet_accept | dbfleet.upgrade.fleet('as_list')) }}"
+  block:
+    - name: Record the comparison
+      ansible.builtin.set_fact:
+        fleet_fingerprint: "{{ __cloudant_to_new_cluster_verdict.record }}"
+        fleet_phase_detail: "{{ __cloudant_to_new_cluster_verdict.detail }}"
 
-# What is the same stays noted, whatever becomes of the others.
-- name: Note what was found
-  ansible.builtin.set_fact:
-    fleet_fingerprint: "{{ cloudant_to_new_cluster_compared
-      | dbfleet.upgrade.cloudant_to_new_cluster('fingerprint', __cloudant_to_new_cluster_proof, fleet_accept) }}"
-    cloudant_to_new_cluster_compared: "{{ cloudant_to_new_cluster_compared
-      | combine(__cloudant_to_new_cluster_proof | dbfleet.upgrade.cloudant_to_new_cluster('same', fleet_accept)) }}"
+    - name: Fail if the clusters differ or were not fully compared
+      ansible.builtin.fail:
+        msg: "{{ __cloudant_to_new_cluster_verdict.objection }}"
+      when: __cloudant_to_new_cluster_verdict.objection | length > 0
 
-- name: Keep that for the next run
-  ansible.builtin.include_tasks: note.yml
-
-- name: Fail where the clusters differ, or could not be compared
-  ansible.builtin.fail:
-    msg: >-
-      The clusters differ, or could not be compared. {{ fleet_fingerprint.differences | join('; ') }}. What to do: see who writes to them.
-      Documents that only the new cluster has were written there, or purged in the old one, or their database was deleted there and made anew:
-      then delete it in the new cluster, too. Put documents-there into fleet_accept if they may be there. Run again, which compares these
-      databases only.
-  when: fleet_fingerprint.differences | length > 0
-
-- name: Tell
-  ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ fleet_fingerprint.after.documents }} documents in {{ fleet_fingerprint.after.databases }} databases are the same"
-
-- name: Wait until the applications use the new cluster
-  ansible.builtin.set_fact:
-    fleet_waiting: >-
-      All data is in the new cluster. Point the applications to it, then run again with -e cloudant_to_new_cluster_finish=true
-  when: not cloudant_to_new_cluster_finish | bool
+    - name: Wait for the switch
+      ansible.builtin.set_fact:
+        fleet_waiting: >-
+          {{ __cloudant_to_new_cluster_verdict.headline }}. Point the applications to it, then run again with -e cloudant_to_new_cluster_finish=true
+      when: not cloudant_to_new_cluster_scene.finish

@@ -1,62 +1,57 @@
 ---
-- name: See which databases were written to since they were compared
+- name: Replicate the pending databases
   ansible.builtin.include_tasks: replicate.yml
-  vars:
-    cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_compared | list }}"
-    cloudant_to_new_cluster_is_trial: true
 
-# Before they are copied: a run that is cut off then must not take them for compared.
-- name: Compare those again
-  when: __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('changed') | length > 0
-  block:
-    - name: Forget their comparison
-      ansible.builtin.set_fact:
-        cloudant_to_new_cluster_compared: "{{ cloudant_to_new_cluster_compared
-          | dbfleet.upgrade.cloudant_to_new_cluster('without', __cloudant_to_new_cluster_jobs) }}"
+- name: Report rejected documents
+  ansible.builtin.include_tasks: rejected.yml
+  when: __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('rejected') | length > 0
 
-    - name: Note that
-      ansible.builtin.include_tasks: note.yml
-
-- name: Replicate what the new cluster does not have yet
-  ansible.builtin.include_tasks: replicate.yml
-  vars:
-    cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_open }}"
-
-- name: Say which documents were refused
-  ansible.builtin.include_tasks: refused.yml
-  when: __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('refused') | length > 0
-
-# Releases from 3 on guard the one of _users themselves, and let nobody change it. Of a database that was compared once, the applications may
-# use the copy by now, and it has rights of its own.
-- name: Copy who may use the databases
-  dbfleet.upgrade.couchdb_security:
+# A verified database is updated only right before a comparison, which renews its baseline.
+- name: Copy security objects, limits and local documents
+  dbfleet.upgrade.couchdb_metadata:
     source: "{{ cloudant_to_new_cluster_old }}"
     target: "{{ cloudant_to_new_cluster_new }}"
-    databases: "{{ cloudant_to_new_cluster_open | difference(cloudant_to_new_cluster_scene.compared) | difference(['_users']) }}"
+    databases: "{{ cloudant_to_new_cluster_scene.pending
+      | difference([] if __cloudant_to_new_cluster_writes_are_off else __cloudant_to_new_cluster_baselines | list) }}"
+    baselines: "{{ __cloudant_to_new_cluster_baselines }}"
+  delegate_to: "{{ cloudant_db_delegate }}"
+  become: false
+  vars:
+    ansible_become: false
+    __cloudant_to_new_cluster_baselines: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('baselines') }}"
+
+# The comparison queries both sides, and should not spend the downtime waiting for an index.
+- name: Build the views of both clusters
+  dbfleet.upgrade.couchdb_views:
+    host: "{{ __cloudant_to_new_cluster_server.host }}"
+    port: "{{ __cloudant_to_new_cluster_server.port | default(omit) }}"
+    ssl: "{{ __cloudant_to_new_cluster_server.ssl | default(omit) }}"
+    validate_certs: "{{ __cloudant_to_new_cluster_server.validate_certs | default(omit) }}"
+    ca_path: "{{ __cloudant_to_new_cluster_server.ca_path | default(omit, true) }}"
+    username: "{{ __cloudant_to_new_cluster_server.username }}"
+    password: "{{ __cloudant_to_new_cluster_server.password }}"
+    timeout: "{{ __cloudant_to_new_cluster_server.timeout | default(omit) }}"
+    databases: "{{ cloudant_to_new_cluster_scene.pending }}"
+    limit: "{{ cloudant_to_new_cluster_limit }}"
+  loop: [source, target]
+  register: __cloudant_to_new_cluster_views
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false
   vars:
     ansible_become: false
 
-- name: Have the views built while nobody waits for them
-  ansible.builtin.include_tasks: views.yml
-
-- name: Tell
+- name: Summarize the copy
   ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ cloudant_to_new_cluster_scene.databases | dbfleet.upgrade.cloudant_to_new_cluster('copied',
-      __cloudant_to_new_cluster_jobs, __cloudant_to_new_cluster_views) }}"
+    fleet_phase_detail: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('copied',
+      __cloudant_to_new_cluster_jobs, __cloudant_to_new_cluster_views.results[1]) }}"
+    fleet_waiting: "{{ __cloudant_to_new_cluster_next if cloudant_to_new_cluster_scene.pending and not __cloudant_to_new_cluster_writes_are_off else '' }}"
+  vars:
+    __cloudant_to_new_cluster_next: >-
+      Stop writes to these databases in the old cluster, then run again with -e cloudant_to_new_cluster_writes_are_off=true. Until then, each run
+      copies the latest changes
 
-- name: Wait for the applications
-  ansible.builtin.set_fact:
-    fleet_waiting: >-
-      Take the applications off the old cluster, then run again with -e cloudant_to_new_cluster_writes_are_off=true. Until then, each run
-      copies what is new
+- name: Check that writes to the old cluster have stopped
+  ansible.builtin.include_tasks: require_no_writes.yml
   when:
-    - not cloudant_to_new_cluster_is_quiet
-    - cloudant_to_new_cluster_open | length > 0
-
-- name: Prove that nobody writes to the old cluster
-  ansible.builtin.include_tasks: quiet.yml
-  when:
-    - cloudant_to_new_cluster_is_quiet
-    - cloudant_to_new_cluster_open | length > 0
+    - __cloudant_to_new_cluster_writes_are_off | bool
+    - cloudant_to_new_cluster_scene.pending | length > 0

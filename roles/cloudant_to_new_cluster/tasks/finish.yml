@@ -1,43 +1,28 @@
 ---
-- name: Summarize the comparisons of all runs
-  ansible.builtin.set_fact:
-    fleet_fingerprint: "{{ cloudant_to_new_cluster_compared
-      | dbfleet.upgrade.cloudant_to_new_cluster('final_comparison', cloudant_to_new_cluster_scene.databases) }}"
-
-- name: Require that every database was compared
+- name: Require a passed comparison
   ansible.builtin.fail:
-    msg: "{{ fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) }}"
-  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
+    msg: "{{ fleet_fingerprint | default({}) | dbfleet.upgrade.fleet('objection') }}"
+  when: fleet_fingerprint | default({}) | dbfleet.upgrade.fleet('objection') | length > 0
 
-# A run that was cut off while it removed the replications asks no more: there are none by which it could tell.
-- name: See that nobody wrote to the old cluster since the comparison
-  when: cloudant_to_new_cluster_scene.state == 'moving'
-  block:
-    - name: Look for something new
-      ansible.builtin.include_tasks: replicate.yml
-      vars:
-        cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_scene.databases }}"
-        cloudant_to_new_cluster_is_trial: true
-
-    - name: Fail where there is
-      ansible.builtin.include_tasks: written.yml
-
-    - name: Note that the replications go
-      ansible.builtin.include_tasks: note.yml
-      vars:
-        cloudant_to_new_cluster_state: finishing
-
-- name: Remove the replications
-  ansible.builtin.include_tasks: replicate.yml
+# If the run is interrupted after this, the next one finds the remaining replication documents and removes them.
+- name: Record the batch as finished
+  ansible.builtin.include_tasks: save_state.yml
   vars:
-    cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_scene.databases }}"
-    cloudant_to_new_cluster_job: absent
+    __cloudant_to_new_cluster_state: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('finished') }}"
 
-- name: Note that all is over
-  ansible.builtin.include_tasks: note.yml
+- name: Remove the replication documents
+  dbfleet.upgrade.couchdb_replication:
+    source: "{{ cloudant_to_new_cluster_old }}"
+    target: "{{ cloudant_to_new_cluster_new }}"
+    databases: "{{ cloudant_to_new_cluster_scene.jobs }}"
+    former_sources: "{{ cloudant_to_new_cluster_scene.state.sources }}"
+    in_use: "{{ cloudant_to_new_cluster_scene.in_use }}"
+    state: absent
+  delegate_to: "{{ cloudant_db_delegate }}"
+  become: false
   vars:
-    cloudant_to_new_cluster_state: moved
+    ansible_become: false
 
-- name: Tell
+- name: Summarize the cleanup
   ansible.builtin.set_fact:
-    fleet_phase_detail: the replications are removed; the old cluster is as it was
+    fleet_phase_detail: replication documents removed; the old cluster keeps its data

@@ -1,17 +1,18 @@
 ---
-# Has the new cluster replicate the databases cloudant_to_new_cluster_names; what became of them is in __cloudant_to_new_cluster_jobs.
+# With __cloudant_to_new_cluster_probe, this only finds out whether there is something to copy.
 - name: Replicate the databases
   dbfleet.upgrade.couchdb_replication:
     source: "{{ cloudant_to_new_cluster_old }}"
     target: "{{ cloudant_to_new_cluster_new }}"
-    databases: "{{ cloudant_to_new_cluster_names }}"
-    state: "{{ cloudant_to_new_cluster_job | default('completed') }}"
-    since_seq: "{{ cloudant_to_new_cluster_since | default(omit) }}"
+    databases: "{{ __cloudant_to_new_cluster_names | default(cloudant_to_new_cluster_scene.pending) }}"
+    state: completed
+    since_seq: "{{ __cloudant_to_new_cluster_since | default(omit) }}"
+    in_use: "{{ cloudant_to_new_cluster_scene.in_use }}"
     parallel: "{{ cloudant_to_new_cluster_parallel }}"
     limit: "{{ cloudant_to_new_cluster_limit }}"
   register: __cloudant_to_new_cluster_jobs
-  check_mode: "{{ cloudant_to_new_cluster_is_trial }}"
-  changed_when: __cloudant_to_new_cluster_jobs is changed and not cloudant_to_new_cluster_is_trial
+  check_mode: "{{ __cloudant_to_new_cluster_probe is defined or ansible_check_mode }}"
+  changed_when: __cloudant_to_new_cluster_jobs is changed and __cloudant_to_new_cluster_probe is not defined
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false
   vars:

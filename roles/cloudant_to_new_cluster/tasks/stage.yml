@@ -1,11 +1,13 @@
 ---
-# Whether the new cluster reaches the old one, and may read and write, is known when it has done so once.
+- name: Record which databases this migration writes to
+  ansible.builtin.include_tasks: save_state.yml
+
+# This shows that the new cluster reaches the old one and has the necessary rights.
 - name: Replicate the smallest database
   ansible.builtin.include_tasks: replicate.yml
   vars:
-    cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_scene.databases[:1] }}"
-  when: cloudant_to_new_cluster_scene.state == 'moving'
+    __cloudant_to_new_cluster_names: "{{ cloudant_to_new_cluster_scene.pending[:1] }}"
 
-- name: Tell
+- name: Summarize the staging
   ansible.builtin.set_fact:
-    fleet_staged_detail: "{{ cloudant_to_new_cluster_scene.databases | length }} databases, and the new cluster reaches the old one"
+    fleet_staged_detail: "databases to copy: {{ cloudant_to_new_cluster_scene.pending | length }} of {{ cloudant_to_new_cluster_scene.databases | length }}"

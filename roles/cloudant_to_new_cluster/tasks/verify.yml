@@ -1,15 +1,18 @@
 ---
-# The cluster that has the data by now answers. A run that is cut off leaves the old one as it was.
-- name: Ask the cluster
-  ansible.builtin.include_tasks: ask.yml
+- name: Check the cluster that applications use
   vars:
-    cloudant_to_new_cluster_server: "{{ (cloudant_to_new_cluster_scene.state == 'moved') | ternary(cloudant_to_new_cluster_new, cloudant_to_new_cluster_old) }}"
+    __cloudant_to_new_cluster_state: "{{ cloudant_to_new_cluster_scene.state }}"
+    __cloudant_to_new_cluster_detailed: []
+    __cloudant_to_new_cluster_serving: "{{ __cloudant_to_new_cluster_info.results[1 if cloudant_to_new_cluster_scene.moved else 0] }}"
+  block:
+    - name: Query both clusters
+      ansible.builtin.include_tasks: query.yml
 
-- name: Fail unless it answers
-  ansible.builtin.fail:
-    msg: "The cluster does not answer: {{ __cloudant_to_new_cluster_answer.msg | default('no reason was given') }}"
-  when: __cloudant_to_new_cluster_answer.version is not defined
+    - name: Fail unless the cluster responds
+      ansible.builtin.fail:
+        msg: "The cluster does not respond: {{ __cloudant_to_new_cluster_serving.msg | default('it has no hosts') }}"
+      when: __cloudant_to_new_cluster_serving.version is not defined
 
-- name: Tell
-  ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ __cloudant_to_new_cluster_answer.version }} answers"
+    - name: Summarize the check
+      ansible.builtin.set_fact:
+        fleet_phase_detail: "{{ __cloudant_to_new_cluster_serving.version }} responds"

@@ -1,5 +1,5 @@
 ---
-# Both sides as the modules reach them. They hold passwords, and are never made facts.
+# Module options of both clusters. They hold passwords, so they never become facts or loop items.
 cloudant_to_new_cluster_old:
   host: "{{ cloudant_db_host or ansible_host | default(inventory_hostname) }}"
   port: "{{ cloudant_db_port }}"
@@ -9,14 +9,13 @@ cloudant_to_new_cluster_old:
   username: "{{ cloudant_db_admin_user }}"
   password: "{{ cloudant_db_admin_password }}"
   timeout: "{{ cloudant_db_timeout }}"
-cloudant_to_new_cluster_new: "{{ cloudant_to_new_cluster_nodes | dbfleet.upgrade.cloudant_to_new_cluster('new_server', hostvars) }}"
-# What was compared and is the same, and whether all is over. Without it, everything is compared again.
-cloudant_to_new_cluster_note: "{{ fleet_state_dir }}/cloudant_to_new_cluster.json"
-# Whether nobody is to write to the old cluster any more.
-cloudant_to_new_cluster_is_quiet: "{{ cloudant_to_new_cluster_writes_are_off | bool or cloudant_to_new_cluster_finish | bool }}"
-# The databases that were not compared yet, or were written to since.
-cloudant_to_new_cluster_open: "{{ cloudant_to_new_cluster_scene.databases | difference(cloudant_to_new_cluster_compared) }}"
-# What is noted of the move: moving, finishing or moved.
-cloudant_to_new_cluster_state: moving
-# Whether something is only looked at.
-cloudant_to_new_cluster_is_trial: "{{ ansible_check_mode }}"
+cloudant_to_new_cluster_new: "{{ __cloudant_to_new_cluster_nodes | dbfleet.upgrade.cloudant_to_new_cluster('new_server', hostvars) }}"
+# For tasks that loop over the sides, source and target.
+__cloudant_to_new_cluster_server: "{{ cloudant_to_new_cluster_old if item == 'source' else cloudant_to_new_cluster_new }}"
+__cloudant_to_new_cluster_nodes: "{{ cloudant_to_new_cluster_nodes | dbfleet.upgrade.fleet('as_list') }}"
+__cloudant_to_new_cluster_patterns: "{{ cloudant_to_new_cluster_databases | dbfleet.upgrade.fleet('as_list') }}"
+__cloudant_to_new_cluster_state_file: "{{ fleet_state_dir }}/cloudant_to_new_cluster.json"
+__cloudant_to_new_cluster_writes_are_off: "{{ cloudant_to_new_cluster_writes_are_off | bool or cloudant_to_new_cluster_scene.finish }}"
+# Results of the last query.yml.
+__cloudant_to_new_cluster_source: "{{ __cloudant_to_new_cluster_info.results[0] }}"
+__cloudant_to_new_cluster_target: "{{ __cloudant_to_new_cluster_info.results[1] }}"

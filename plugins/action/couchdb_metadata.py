@@ -1,0 +1,14 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs couchdb_metadata in the task's process where possible."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_metadata
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import AskingAction
+
+
+class ActionModule(AskingAction):
+    module = couchdb_metadata

@@ -1,0 +1,71 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The authentication database: the formats of its password hashes, and its built-in design document."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import AUTH_DESIGN
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SHOWN = 3
+NEW_HASHES = (3, 4)
+"""The version that added pbkdf2_prf and the scheme simple+pbkdf2."""
+
+
+def hash_formats(client, database):
+    # type: (Any, str) -> List[Dict[str, Any]]
+    """Return each password hash format in use, with the number of its users and the first names."""
+    found = {}  # type: Dict[str, Dict[str, Any]]
+    for row in client.rows(url_path(database, "_all_docs") + "?include_docs=true"):
+        user = row.get("doc") or {}
+        if "derived_key" in user or "password_sha" in user:
+            values = user.get("password_scheme", "simple"), user.get("pbkdf2_prf", "sha"), user.get("iterations", 10000)
+            entry = found.setdefault(repr(values), dict(zip(("scheme", "prf", "iterations"), values), users=0, first=[]))
+            entry["users"] += 1
+            entry["first"] = (entry["first"] + [row["id"].partition(":")[2]])[:SHOWN]
+    return [found[key] for key in sorted(found)]
+
+
+def rejection(entry, version, settings):
+    # type: (Dict[str, Any], Tuple[int, ...], Dict[str, str]) -> str
+    """Return why a server cannot check passwords of this hash format, or "" (couch_httpd_auth:authenticate)."""
+    scheme, iterations = entry["scheme"], entry["iterations"]
+    if scheme == "simple":
+        return ""
+    if scheme not in ("pbkdf2", "simple+pbkdf2"):
+        return u"the scheme {0} is unknown".format(scheme)
+    if version < NEW_HASHES and (scheme, entry["prf"]) != ("pbkdf2", "sha"):
+        return u"{0} with {1} needs CouchDB 3.4".format(scheme, entry["prf"])
+    low, high = (settings.get("chttpd_auth/" + key, "") for key in ("min_iterations", "max_iterations"))
+    if isinstance(iterations, int) and low.isdigit() and high.isdigit() and not int(low) <= iterations <= int(high):
+        return "{0} iterations are outside [chttpd_auth] min_iterations to max_iterations".format(iterations)
+    return ""
+
+
+def resolve_auth_conflict(source, target, source_database, database):
+    # type: (Any, Any, str, str) -> bool
+    """Resolve the conflict that replication causes in _design/_auth, and return whether there was one.
+
+    The target keeps its own validation function and gets whatever else was added in the source, such as views.
+    """
+    winner = target.documents(database, [AUTH_DESIGN], "conflicts").get(AUTH_DESIGN) or {}
+    if not winner.get("_conflicts"):
+        return False
+    revisions = [winner["_rev"]] + winner["_conflicts"]
+    own = next((rev for rev in revisions if source.unknown(source_database, {AUTH_DESIGN: [rev]})), revisions[0])
+    kept = target.request("GET", url_path(database, "_design", "_auth") + "?rev=" + own)
+    copied = source.document(source_database, AUTH_DESIGN) or {}
+    merged = dict(kept, **{key: value for key, value in copied.items() if not key.startswith(("_", "validate_doc_update"))})
+    if merged != kept:
+        target.write(database, [merged])
+    target.write(database, [{"_id": AUTH_DESIGN, "_rev": rev, "_deleted": True} for rev in revisions if rev != own])
+    return True
