@@ -22,9 +22,19 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_content import different_content
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_revisions import PART, RECENT, SHOWN, Side, Tally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_revisions import (
+    PART,
+    RECENT,
+    SHOWN,
+    Side,
+    Tally,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_views import compare_views
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import Metadata, differing_properties, effective_security
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import (
+    Metadata,
+    differing_properties,
+    effective_security,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:

@@ -11,7 +11,13 @@ __metaclass__ = type
 import struct
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import Reader, difference, failure, hashed, summarize
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import (
+    Reader,
+    difference,
+    failure,
+    hashed,
+    summarize,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:

@@ -13,7 +13,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, NODE_PROXY, release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import Metadata, effective_security
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import AUTH_DESIGN, CLUSTER_LOCAL, REPLICATOR, USERS, matching
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
+    AUTH_DESIGN,
+    CLUSTER_LOCAL,
+    REPLICATOR,
+    USERS,
+    matching,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:

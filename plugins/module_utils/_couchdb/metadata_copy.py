@@ -12,7 +12,13 @@ import itertools
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import LIMITS, Metadata, differing_properties, local_documents, properties
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import (
+    LIMITS,
+    Metadata,
+    differing_properties,
+    local_documents,
+    properties,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import is_partitioned
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError

@@ -23,7 +23,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import SCHEDULER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import sequence_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import create_target
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import CLUSTER_LOCAL, REPLICATOR, USERS, document_name
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
+    CLUSTER_LOCAL,
+    REPLICATOR,
+    USERS,
+    document_name,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 

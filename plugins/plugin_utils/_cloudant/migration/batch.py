@@ -46,9 +46,19 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
     entries = {**{name: {} for name in databases}, **{name: {"merged": True} for name in occupied}, **entries}
     engines = hashed([_engine(old), _engine(new)])
     accept = accepted_ids(request["accept"])
-    modified = {name: sorted(found) for name in databases if (found := changes(entries[name], "source", old["details"][name]))}
-    pending = [name for name in databases if name in modified or name in lost or not _holds(entries[name], targets.get(name), engines, accept)]
-    deleted = sorted(name for name, entry in entries.items() if name not in old.get("databases", entries) and not entry.get("finished"))
+    modified = {
+        name: sorted(found) for name in databases if (found := changes(entries[name], "source", old["details"][name]))
+    }
+    pending = [
+        name
+        for name in databases
+        if name in modified or name in lost or not _holds(entries[name], targets.get(name), engines, accept)
+    ]
+    deleted = sorted(
+        name
+        for name, entry in entries.items()
+        if name not in old.get("databases", entries) and not entry.get("finished")
+    )
     all_finished = _is_finished(state, entries, databases, patterns)
     leftover = any(entries[name].get("finished") for name in jobs)
     finish = bool(request["finish"] or all_finished)
@@ -58,8 +68,14 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
         "patterns": patterns,
         "databases": databases,
         "pending": pending,
-        "in_use": [name for name in databases if "counts" in entries[name] and (finish or entries[name].get("finished"))],
-        "remaining": [name for name in sorted(set(select(old, ["*"])[0]) - set(databases)) if not entries.get(name, {}).get("finished")],
+        "in_use": [
+            name for name in databases if "counts" in entries[name] and (finish or entries[name].get("finished"))
+        ],
+        "remaining": [
+            name
+            for name in sorted(set(select(old, ["*"])[0]) - set(databases))
+            if not entries.get(name, {}).get("finished")
+        ],
         "internal": internal,
         "occupied": occupied,
         "modified": modified,
@@ -98,7 +114,9 @@ def _holds(entry: Facts, target: Facts | None, engines: int, accept: Sequence[st
         return False
     if entry.get("finished"):
         return True
-    return not changes(entry, "target", target) and entry["engines"] == engines and set(entry["accepted"]) <= set(accept)
+    return (
+        not changes(entry, "target", target) and entry["engines"] == engines and set(entry["accepted"]) <= set(accept)
+    )
 
 
 def _is_finished(state: Facts, entries: Facts, databases: Sequence[str], patterns: Sequence[str]) -> bool:
@@ -109,13 +127,18 @@ def _is_finished(state: Facts, entries: Facts, databases: Sequence[str], pattern
 
 
 def _engine(info: Facts) -> list[Any]:
-    return [info.get("version"), {name: value for name, value in (info.get("settings") or {}).items() if "query_server" in name}]
+    return [
+        info.get("version"),
+        {name: value for name, value in (info.get("settings") or {}).items() if "query_server" in name},
+    ]
 
 
 def baselines(batch: Facts) -> dict[str, Any]:
     """Return the option baselines of couchdb_metadata."""
     entries = batch["state"]["databases"]
-    return {name: entries[name].get("marks", {}).get("source", {}) for name in batch["pending"] if "counts" in entries[name]}
+    return {
+        name: entries[name].get("marks", {}).get("source", {}) for name in batch["pending"] if "counts" in entries[name]
+    }
 
 
 def target_since(batch: Facts) -> dict[str, Any]:

@@ -55,7 +55,10 @@ class Assessment:
         if result is None:
             self._add(ACCEPT_PARTIAL, "skipped after too many other databases failed")
         elif result.get("failed"):
-            self._add(LOSS if result.get("reason") == "not-found" else ACCEPT_PARTIAL, result["msg"].partition(". Expected: ")[0])
+            self._add(
+                LOSS if result.get("reason") == "not-found" else ACCEPT_PARTIAL,
+                result["msg"].partition(". Expected: ")[0],
+            )
         else:
             self._documents(result, merged)
             self._metadata(result)
@@ -72,11 +75,19 @@ class Assessment:
         for kind, (id_, text) in DOCUMENTS.items():
             recent = result["recent"].get(kind, 0)
             if count := result["differences"][kind] - recent:
-                self._add(id_, f"{plural(count, 'document')} {text} ({_ids(result['examples'][kind])})", merged and id_ == OCCUPIED)
+                self._add(
+                    id_,
+                    f"{plural(count, 'document')} {text} ({_ids(result['examples'][kind])})",
+                    merged and id_ == OCCUPIED,
+                )
             if recent:
                 # A late write to the old cluster also shows as a recent conflict.
                 by_clients = id_ == OCCUPIED or not self._entry.get("written")
-                self._add(id_, f"{plural(recent, 'document')} {text} since the verification ({_ids(result['examples']['recent_' + kind])})", by_clients)
+                self._add(
+                    id_,
+                    f"{plural(recent, 'document')} {text} since the verification ({_ids(result['examples']['recent_' + kind])})",
+                    by_clients,
+                )
         if result["moving"]:
             self._add(OCCUPIED, "written to during the comparison", merged or self._in_use)
         if different := result["sample"]["different"]:
@@ -92,7 +103,11 @@ class Assessment:
             self._diverged(id_, f"_security {_both(result['security'])}", before.get("security") == now["security"])
         local = result["local"] or {"first": [], "different": [], "extra": []}
         if names := [*local["first"], *local["different"]]:
-            self._diverged("local-documents-differ", f"missing or different in the new cluster: {_ids(names)}", before.get("local") == now["local"])
+            self._diverged(
+                "local-documents-differ",
+                f"missing or different in the new cluster: {_ids(names)}",
+                before.get("local") == now["local"],
+            )
         if local["extra"]:
             self._add(OCCUPIED, f"only in the new cluster: {_ids(local['extra'])}", harmless=True)
 

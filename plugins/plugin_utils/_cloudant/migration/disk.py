@@ -32,15 +32,33 @@ def disk_findings(results: Sequence[Facts], batch: Facts, old: Facts, new: Facts
     """Return the findings for the results of df -Pk on each new node."""
     if not results:
         return []
-    size = sum(max(0, old["details"][name]["bytes"] - new["details"].get(name, {}).get("bytes", 0)) for name in batch["pending"])
+    size = sum(
+        max(0, old["details"][name]["bytes"] - new["details"].get(name, {}).get("bytes", 0))
+        for name in batch["pending"]
+    )
     replicas = min(len(results), int((new["settings"] or {}).get("cluster/n", 3)))
     needed = HEADROOM * size * replicas // len(results)
     need = f"Each new node needs about {-(-needed // MIB):,} MiB for databases, views and compaction"
-    free = {one["item"]: int(match[1]) * 1024 for one in results if (match := re.search(r"(-?\d+) +\d+% ", one.get("stdout", "")))}
+    free = {
+        one["item"]: int(match[1]) * 1024
+        for one in results
+        if (match := re.search(r"(-?\d+) +\d+% ", one.get("stdout", "")))
+    }
     found = []
     if short := [f"{host} has {available // MIB:,} MiB free" for host, available in free.items() if available < needed]:
-        found.append(finding("new-cluster-disk", "blocker", f"{need}, but {some(short)}", "add disk space, or migrate fewer databases"))
+        found.append(
+            finding(
+                "new-cluster-disk",
+                "blocker",
+                f"{need}, but {some(short)}",
+                "add disk space, or migrate fewer databases",
+            )
+        )
     if unknown := [one["item"] for one in results if one["item"] not in free]:
         remedy = "check it by hand, or let Ansible log in there and set cloudant_new_data_dir"
-        found.append(finding("new-cluster-disk-unchecked", "warning", f"{need}; the free space of {some(unknown)} is unknown", remedy))
+        found.append(
+            finding(
+                "new-cluster-disk-unchecked", "warning", f"{need}; the free space of {some(unknown)} is unknown", remedy
+            )
+        )
     return found

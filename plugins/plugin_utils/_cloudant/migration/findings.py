@@ -26,7 +26,13 @@ Finding = dict[str, str]
 EDITABLE = "couchdb/users_db_security_editable"
 NOT_LISTED = (EDITABLE, ENGINE, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
 """Settings that have their own finding, or that applications do not notice."""
-ASPECTS = {"seq": "documents", "purges": "purged documents", "created": "recreated", "security": "_security", "local": "_local documents"}
+ASPECTS = {
+    "seq": "documents",
+    "purges": "purged documents",
+    "created": "recreated",
+    "security": "_security",
+    "local": "_local documents",
+}
 
 
 def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) -> list[Finding]:
@@ -71,53 +77,111 @@ def _identity(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     if old["instance"] or new["instance"]:
         same = old["instance"] == new["instance"]
     else:
-        same = all(old[key] == new[key] for key in ("uuid", "version")) and members[0].get("names") == members[1].get("names")
+        same = all(old[key] == new[key] for key in ("uuid", "version")) and members[0].get("names") == members[1].get(
+            "names"
+        )
         same = same and old["uuid"] is not None and set(old["databases"]) == set(new["databases"])
     if same or batch["urls"][0] == batch["urls"][1]:
-        yield finding("cluster-same", "error", f"{' and '.join(batch['urls'])} are the same cluster", "list the new nodes in the group cloudant_new")
+        yield finding(
+            "cluster-same",
+            "error",
+            f"{' and '.join(batch['urls'])} are the same cluster",
+            "list the new nodes in the group cloudant_new",
+        )
 
 
 def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
-    if not batch["databases"] and not batch["deleted"] and not (batch["finish"] and set(batch["patterns"]) & set(batch["state"]["patterns"])):
+    if (
+        not batch["databases"]
+        and not batch["deleted"]
+        and not (batch["finish"] and set(batch["patterns"]) & set(batch["state"]["patterns"]))
+    ):
         remedy = "check cloudant_to_new_cluster_databases, and that the user is a server administrator"
-        yield finding("databases-none", "error", f"No database of the old cluster matches {some(batch['patterns'])}", remedy)
+        yield finding(
+            "databases-none", "error", f"No database of the old cluster matches {some(batch['patterns'])}", remedy
+        )
     if REPLICATOR not in new["databases"]:
         remedy = 'finish its setup: POST /_cluster_setup with {"action": "finish_cluster"}'
         yield finding("replicator-none", "error", "The new cluster has no _replicator database", remedy)
-    yield from _named("databases-left", "info", batch["internal"], "Skipped as internal databases of Cloudant Local",
-        "if they are yours, list their exact names in cloudant_to_new_cluster_databases")
-    yield from _named(OCCUPIED, "blocker", batch["occupied"], "The new cluster already has its own documents in",
-        f"delete these databases there, or add {OCCUPIED} to fleet_accept to merge them")
-    yield from _named("replications-own", "info", [name for name in old["replications"] if not name.startswith("dbfleet ")],
-        "These replications stay in the old cluster", "after the switch, move their documents to the new cluster's _replicator")
+    yield from _named(
+        "databases-left",
+        "info",
+        batch["internal"],
+        "Skipped as internal databases of Cloudant Local",
+        "if they are yours, list their exact names in cloudant_to_new_cluster_databases",
+    )
+    yield from _named(
+        OCCUPIED,
+        "blocker",
+        batch["occupied"],
+        "The new cluster already has its own documents in",
+        f"delete these databases there, or add {OCCUPIED} to fleet_accept to merge them",
+    )
+    yield from _named(
+        "replications-own",
+        "info",
+        [name for name in old["replications"] if not name.startswith("dbfleet ")],
+        "These replications stay in the old cluster",
+        "after the switch, move their documents to the new cluster's _replicator",
+    )
 
 
 def _history(batch: Facts) -> Iterator[Finding]:
-    modified = [f"{name} ({', '.join(sorted({ASPECTS.get(key, key) for key in keys}))})" for name, keys in batch["modified"].items()]
-    yield from _named("source-changed", "warning", modified, "Changed in the old cluster since the last verification",
-        "they are copied and compared again; if the applications have switched, find what still writes there")
-    yield from _named("target-changed", "blocker", batch["lost"], "Deleted, recreated or purged in the new cluster after the migration finished",
-        "leave them out of cloudant_to_new_cluster_databases, or add target-changed to fleet_accept to copy them again")
-    yield from _named("database-deleted", "warning", batch["deleted"], "Deleted in the old cluster after the copy began",
-        "delete them in the new cluster too; the migration never deletes a database")
+    modified = [
+        f"{name} ({', '.join(sorted({ASPECTS.get(key, key) for key in keys}))})"
+        for name, keys in batch["modified"].items()
+    ]
+    yield from _named(
+        "source-changed",
+        "warning",
+        modified,
+        "Changed in the old cluster since the last verification",
+        "they are copied and compared again; if the applications have switched, find what still writes there",
+    )
+    yield from _named(
+        "target-changed",
+        "blocker",
+        batch["lost"],
+        "Deleted, recreated or purged in the new cluster after the migration finished",
+        "leave them out of cloudant_to_new_cluster_databases, or add target-changed to fleet_accept to copy them again",
+    )
+    yield from _named(
+        "database-deleted",
+        "warning",
+        batch["deleted"],
+        "Deleted in the old cluster after the copy began",
+        "delete them in the new cluster too; the migration never deletes a database",
+    )
 
 
 def _compatibility(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
     marks = {name: old["details"][name]["mark"] for name in batch["pending"]}
     existing = {name: one["mark"]["properties"]["partitioned"] for name, one in new["details"].items()}
     wanted = {name: mark["properties"]["partitioned"] for name, mark in marks.items()}
-    yield from _named("partitioning-differs", "error",
+    yield from _named(
+        "partitioning-differs",
+        "error",
         [name for name, value in wanted.items() if value != existing.get(name, value and _version(new) >= (3, 0))],
-        "Partitioned in only one of the clusters", "delete these databases in the new cluster, which must run CouchDB 3; they cannot be converted")
+        "Partitioned in only one of the clusters",
+        "delete these databases in the new cluster, which must run CouchDB 3; they cannot be converted",
+    )
     if any(mark["local"] is None for mark in marks.values()):
-        yield finding("local-documents-unlisted", "warning", "The old cluster cannot list _local documents, so they are not migrated",
-            "copy those that applications need by their ids")
+        yield finding(
+            "local-documents-unlisted",
+            "warning",
+            "The old cluster cannot list _local documents, so they are not migrated",
+            "copy those that applications need by their ids",
+        )
     if USERS in marks and (new["settings"] or {}).get(EDITABLE) == "false":
         default = hashed({"admins": {"roles": ["_admin"]}, "members": {"roles": ["_admin"]}})
         if marks[USERS]["security"] != (new["details"][USERS]["mark"]["security"] if USERS in existing else default):
-            yield finding("users-security", "blocker", "_users/_security differs and the new cluster does not allow changing it."
+            yield finding(
+                "users-security",
+                "blocker",
+                "_users/_security differs and the new cluster does not allow changing it."
                 " Users can lose access to their own documents, and roles the right to manage users",
-                "set [couchdb] users_db_security_editable = true on the new nodes, or add users-security to fleet_accept")
+                "set [couchdb] users_db_security_editable = true on the new nodes, or add users-security to fleet_accept",
+            )
 
 
 def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
@@ -132,27 +196,47 @@ def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
     ]
     ignored = [name for name in sorted(active) if old["details"].get(name, {}).get("cloudant_security")]
     return [
-        *_named("password-hashes", "blocker", locked_out, "The new cluster cannot check the passwords of",
-            "change the new cluster's version or limits, or add password-hashes to fleet_accept and reset these passwords there"),
-        *_named("security-cloudant", "blocker", ignored if (old["product"], new["product"]) == ("cloudant", "couchdb") else [],
+        *_named(
+            "password-hashes",
+            "blocker",
+            locked_out,
+            "The new cluster cannot check the passwords of",
+            "change the new cluster's version or limits, or add password-hashes to fleet_accept and reset these passwords there",
+        ),
+        *_named(
+            "security-cloudant",
+            "blocker",
+            ignored if (old["product"], new["product"]) == ("cloudant", "couchdb") else [],
             "CouchDB ignores Cloudant's permissions in _security, and treats a database without members as public",
-            "add members and admins to these security objects, then add security-cloudant to fleet_accept"),
+            "add members and admins to these security objects, then add security-cloudant to fleet_accept",
+        ),
     ]
 
 
 def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
     if new["max_document_size"] < old["max_document_size"]:
-        yield finding("document-size", "warning",
+        yield finding(
+            "document-size",
+            "warning",
             f"The document size limit is {new['max_document_size']:,} bytes in the new cluster and {old['max_document_size']:,} in the old one",
-            "raise [couchdb] max_document_size in the new cluster if documents can be larger")
+            "raise [couchdb] max_document_size in the new cluster if documents can be larger",
+        )
     before, after = old["settings"], new["settings"]
     if not before or not after:
-        yield finding("settings-unchecked", "warning", f"The {'new' if before else 'old'} cluster does not expose its configuration",
-            "compare CORS, authentication handlers, size limits and query servers by hand")
+        yield finding(
+            "settings-unchecked",
+            "warning",
+            f"The {'new' if before else 'old'} cluster does not expose its configuration",
+            "compare CORS, authentication handlers, size limits and query servers by hand",
+        )
         return
     if before[ENGINE] != after[ENGINE]:
-        yield finding("query-engine-differs", "warning", f"The JavaScript engine changes from {before[ENGINE]} to {after[ENGINE]}",
-            "test validation, filter, update, show and list functions; only views are compared")
+        yield finding(
+            "query-engine-differs",
+            "warning",
+            f"The JavaScript engine changes from {before[ENGINE]} to {after[ENGINE]}",
+            "test validation, filter, update, show and list functions; only views are compared",
+        )
     # Additional administrators break no application.
     names = {*before, *(name for name in after if not name.startswith("admins/"))}.difference(NOT_LISTED)
     differing = [
@@ -161,8 +245,12 @@ def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
         if before.get(name) != after.get(name)
     ]
     if differing:
-        yield finding("settings-differ", "warning", f"Settings that applications notice differ (old -> new): {'; '.join(differing)}",
-            "set those that applications depend on in the new cluster; settings are not migrated")
+        yield finding(
+            "settings-differ",
+            "warning",
+            f"Settings that applications notice differ (old -> new): {'; '.join(differing)}",
+            "set those that applications depend on in the new cluster; settings are not migrated",
+        )
 
 
 def _version(info: Facts) -> tuple[int, ...]:

@@ -38,7 +38,10 @@ def new_server(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
 def nodes(hosts: Sequence[str], hostvars: Facts, prefix: str) -> list[dict[str, Any]]:
     """Return each host's address and port, from its variables with this prefix."""
     found = {host: _variables(host, hostvars) for host in hosts}
-    return [{"host": _address(host, facts, prefix), "port": int(facts.get(f"{prefix}_port") or PORT)} for host, facts in found.items()]
+    return [
+        {"host": _address(host, facts, prefix), "port": int(facts.get(f"{prefix}_port") or PORT)}
+        for host, facts in found.items()
+    ]
 
 
 def members(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:

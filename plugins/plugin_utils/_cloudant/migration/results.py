@@ -13,7 +13,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import MAS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED, select
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.differences import LATE, LOSS, REMEDIES, Assessment
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.differences import (
+    LATE,
+    LOSS,
+    REMEDIES,
+    Assessment,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.findings import access_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.state import changes
 
@@ -62,12 +67,21 @@ def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
         written = "marks" not in entry or "seq" in batch["modified"].get(name, ())
         found = Assessment(name, one, {**entry, "written": written}, name in in_use, merged)
         if name in recopied:
-            found.notes.append(f"{name}: documents were missing in the new cluster, so it was replicated again from the start")
+            found.notes.append(
+                f"{name}: documents were missing in the new cluster, so it was replicated again from the start"
+            )
         outcome = {"counts": _counts(one), "notes": found.notes}
         # A result with a failed database is masked throughout, which can garble a sequence that contains the password.
         if set(found.problems) <= accept and one and "marks" in one and MASK not in str(one["marks"]):
             since = entry.get("since", 0) if name in in_use else one["marks"]["target"]["seq"]
-            entries[name] = {**entry, **outcome, "accepted": found.problems, "marks": one["marks"], "engines": batch["engines"], "since": since}
+            entries[name] = {
+                **entry,
+                **outcome,
+                "accepted": found.problems,
+                "marks": one["marks"],
+                "engines": batch["engines"],
+                "since": since,
+            }
         else:
             failed[name] = {**outcome, "problems": found.problems}
     return {**batch, "state": {**batch["state"], "databases": entries}, "failed": failed}
@@ -91,14 +105,23 @@ def verdict(batch: Facts, old: Facts, new: Facts, accept: Any) -> dict[str, Any]
     entries = {name: batch["failed"].get(name) or batch["state"]["databases"][name] for name in batch["databases"]}
     late = [name for name, entry in entries.items() if changes(entry, "source", old["details"].get(name))]
     problems = [pair for entry in entries.values() for pair in _pairs(entry.get("problems", {}))]
-    problems += [(ACCEPT_PARTIAL, f"database {name}, created during the run") for name in select(old, batch["patterns"])[0] if name not in entries]
+    problems += [
+        (ACCEPT_PARTIAL, f"database {name}, created during the run")
+        for name in select(old, batch["patterns"])[0]
+        if name not in entries
+    ]
     problems += [(LATE, f"{name}: changed in the old cluster during the run") for name in late]
     problems += [(one["id"], one["message"]) for one in access_findings(batch, old, new)]
     allowed = set(accepted_ids(accept)) - {LOSS, LATE}
     blocking = [pair for pair in problems if pair[0] not in allowed]
-    accepted = [pair for pair in problems if pair[0] in allowed] + [pair for entry in entries.values() for pair in _pairs(entry.get("accepted", {}))]
+    accepted = [pair for pair in problems if pair[0] in allowed] + [
+        pair for entry in entries.values() for pair in _pairs(entry.get("accepted", {}))
+    ]
     record = _record(batch, entries, blocking, accepted)
-    detail = [record["sentence"], *_first([f"accepted: {text}" for _id, text in accepted] + record["notes"], IN_MESSAGE)]
+    detail = [
+        record["sentence"],
+        *_first([f"accepted: {text}" for _id, text in accepted] + record["notes"], IN_MESSAGE),
+    ]
     state = f"verified with {plural(len(accepted), 'accepted exception')}" if accepted else "verified"
     return {
         "record": record,
@@ -108,12 +131,16 @@ def verdict(batch: Facts, old: Facts, new: Facts, accept: Any) -> dict[str, Any]
     }
 
 
-def _record(batch: Facts, entries: Facts, blocking: list[tuple[str, str]], accepted: list[tuple[str, str]]) -> dict[str, Any]:
+def _record(
+    batch: Facts, entries: Facts, blocking: list[tuple[str, str]], accepted: list[tuple[str, str]]
+) -> dict[str, Any]:
     before, after = (sum(entry["counts"][side] for entry in entries.values()) for side in (0, 1))
     differences = [text for id_, text in blocking + accepted if id_ != ACCEPT_PARTIAL]
     skipped = [text for id_, text in blocking + accepted if id_ == ACCEPT_PARTIAL]
     notes = [f"not in this batch and not migrated yet: {some(batch['remaining'])}"] if batch["remaining"] else []
-    notes += [f"{name}: deleted in the old cluster; the migration does not delete its copy" for name in batch["deleted"]]
+    notes += [
+        f"{name}: deleted in the old cluster; the migration does not delete its copy" for name in batch["deleted"]
+    ]
     if any(entry["marks"]["source"]["local"] is None for entry in entries.values() if "marks" in entry):
         notes.append("the old cluster cannot list _local documents, so they were not migrated")
     return {
@@ -121,7 +148,9 @@ def _record(batch: Facts, entries: Facts, blocking: list[tuple[str, str]], accep
         "method": "revisions",
         "before": {"databases": len(entries), "documents": before},
         "after": {"databases": len(entries), "documents": after},
-        "scope": f"{len(entries)} of {len(entries) + len(batch['remaining'])} remaining databases" if batch["remaining"] else "",
+        "scope": f"{len(entries)} of {len(entries) + len(batch['remaining'])} remaining databases"
+        if batch["remaining"]
+        else "",
         "sentence": f"compared the revisions of {plural(before, 'document')} in {plural(len(entries), 'database')},"
         " sampled content, properties, security and index results",
         "differences": _first(differences, IN_REPORT),
@@ -136,7 +165,8 @@ def _failure(differences: Sequence[tuple[str, str]]) -> str:
     if not differences:
         return ""
     remedies = [
-        REMEDIES.get(id_, "run again to see the finding") + ("" if id_ in (LOSS, LATE) else f", or add {id_} to fleet_accept")
+        REMEDIES.get(id_, "run again to see the finding")
+        + ("" if id_ in (LOSS, LATE) else f", or add {id_} to fleet_accept")
         for id_ in dict(differences)
     ]
     shown = _first([text for _id, text in differences], IN_MESSAGE)

@@ -4,19 +4,19 @@
 
 """The state file of a migration, cloudant_to_new_cluster.json.
 
-    cluster    the uuid or URL of the new cluster
-    sources    the URLs of the old cluster that replication documents were written for
-    patterns   the database patterns of finished batches
-    databases  an entry for each database that a run began to copy, with these optional members:
+cluster    the uuid or URL of the new cluster
+sources    the URLs of the old cluster that replication documents were written for
+patterns   the database patterns of finished batches
+databases  an entry for each database that a run began to copy, with these optional members:
 
-    merged     the new cluster had documents of its own, and the user accepted that
-    counts     documents in the old cluster, and how many of them the new one has; present once verified
-    marks      both sides at the last verification (Metadata.mark)
-    engines    a hash of both servers' versions and query server settings at that time
-    since      the target's sequence when it was last verified before the switch
-    accepted   the differences and gaps that the user accepted, by finding id
-    notes      facts that are not losses
-    finished   the applications use the new cluster
+merged     the new cluster had documents of its own, and the user accepted that
+counts     documents in the old cluster, and how many of them the new one has; present once verified
+marks      both sides at the last verification (Metadata.mark)
+engines    a hash of both servers' versions and query server settings at that time
+since      the target's sequence when it was last verified before the switch
+accepted   the differences and gaps that the user accepted, by finding id
+notes      facts that are not losses
+finished   the applications use the new cluster
 """
 
 from __future__ import annotations
@@ -36,7 +36,9 @@ def load(stored: Facts) -> dict[str, Any]:
     if stored.get("format") == FORMAT:
         return dict(stored)
     if "format" in stored:
-        raise FleetError("cloudant_to_new_cluster.json was written by a newer version of the collection", remedy="use that version")
+        raise FleetError(
+            "cloudant_to_new_cluster.json was written by a newer version of the collection", remedy="use that version"
+        )
     finished = stored.get("state") in ("finishing", "moved")
     databases = {name: {"counts": counts, "finished": finished} for name, counts in stored.get("compared", {}).items()}
     return {"format": FORMAT, "cluster": stored.get("cluster"), "sources": [], "patterns": [], "databases": databases}
@@ -64,4 +66,8 @@ def finished(scene: Facts) -> dict[str, Any]:
     """Return the state after the selected batch is finished."""
     state = scene["state"]
     done = {name: {**state["databases"][name], "finished": True} for name in (*scene["databases"], *scene["deleted"])}
-    return {**state, "databases": {**state["databases"], **done}, "patterns": sorted({*state["patterns"], *scene["patterns"]})}
+    return {
+        **state,
+        "databases": {**state["databases"], **done},
+        "patterns": sorted({*state["patterns"], *scene["patterns"]}),
+    }
