@@ -1,6 +1,6 @@
 ---
-# One node speaks for the old cluster. Those of the new one, in the group cloudant_new, are asked over HTTP only.
-- name: Move the databases of a cluster of CouchDB or Cloudant Local into a new one
+# The run has one host, which keeps the state. The other nodes of both clusters are queried over HTTP.
+- name: Migrate CouchDB or Cloudant Local databases to a new cluster
   ansible.builtin.import_playbook: _engine.yml
   vars:
     fleet_group: cloudant_db[0]

@@ -1,5 +1,12 @@
 ---
-- name: Copy while the applications write
+- name: Migrate a first batch that no application writes to
+  ansible.builtin.import_playbook: dbfleet.upgrade.cloudant_to_new_cluster
+  vars:
+    cloudant_to_new_cluster_databases: accounts,odd*
+    cloudant_to_new_cluster_finish: true
+    fleet_report_dir: "{{ molecule_ephemeral_directory }}/report/batch"
+
+- name: Copy the rest while the applications write
   ansible.builtin.import_playbook: dbfleet.upgrade.cloudant_to_new_cluster
 
 - name: Take the applications off the old cluster

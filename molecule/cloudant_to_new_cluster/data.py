@@ -21,4 +21,6 @@ if __name__ == "__main__":
     couch = Couch(sys.argv[1], ADMIN)
     print(couch_fixture.load(couch))
     couch.put("accounts", "with a file", body={"_attachments": {"größe.txt": FILE}})
+    couch.put("accounts", "_revs_limit", body=5000)
+    couch.put("accounts", "_local", "settings", body={"theme": "dark"})
     couch.put("_users", "org.couchdb.user:clerk", body={"name": "clerk", "type": "user", "roles": [], "password": "pw"})

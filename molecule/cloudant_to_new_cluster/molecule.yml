@@ -15,6 +15,7 @@ provisioner:
       all:
         cloudant_new_admin_user: "{{ cloudant_db_admin_user }}"
         cloudant_new_admin_password: "{{ cloudant_db_admin_password }}"
+        cloudant_to_new_cluster_watch: 1
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
 verifier:
   options:

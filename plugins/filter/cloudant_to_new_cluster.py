@@ -38,10 +38,11 @@ _value:
 
 FUNCTIONS = {
     "_cloudant.migration.batch": ("baselines", "scene", "summary", "target_since"),
+    "_cloudant.migration.deprecated": ("differing", "final_comparison", "fingerprint", "note", "same", "without"),
     "_cloudant.migration.disk": ("data_directory", "disk_findings"),
     "_cloudant.migration.findings": ("preflight",),
-    "_cloudant.migration.hosts": ("members", "new_server", "nodes", "url"),
-    "_cloudant.migration.results": ("assess", "changed", "copied", "lacking", "losses", "rejected", "verdict"),
+    "_cloudant.migration.hosts": ("mates", "new_server", "nodes", "url"),
+    "_cloudant.migration.results": ("assess", "changed", "copied", "lacking", "losses", "refused", "verdict"),
     "_cloudant.migration.state": ("finished", "load", "sequences"),
     "_node.changes": ("read_note",),
     "_node.checks": ("some",),

@@ -99,10 +99,10 @@ def test_killed_while_it_copies_and_written_to_after_the_comparison(move: Move) 
     ("name", "earlier"),
     [
         ("Replicate the smallest database", 0),
-        ("Copy who may use the databases", 0),
-        ("Compare every document", 1),
-        ("Note that the replications go", 2),
-        ("Note that all is over", 2),
+        ("Copy security objects, limits and local documents", 0),
+        ("Compare the databases", 1),
+        ("Record the batch as finished", 2),
+        ("Remove the replication documents", 2),
     ],
 )
 def test_a_killed_controller(move: Move, name: str, earlier: int) -> None:

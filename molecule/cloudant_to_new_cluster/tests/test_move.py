@@ -55,6 +55,17 @@ def test_indexes_work(old: Couch, new: Couch) -> None:
     assert new.post("accounts", "_explain", body={"selector": {"number": 7}})["index"]["name"] == "by_number"
 
 
+def test_metadata_is_there(new: Couch) -> None:
+    assert (new.get("accounts", "_revs_limit"), new.get("accounts", "_local", "settings")["theme"]) == (5000, "dark")
+
+
+def test_the_first_batch_claims_only_its_databases() -> None:
+    report = note("report-moved/batch/report.json")
+    assert report["verdict"].startswith("The selected databases of db1")
+    assert report["nodes"][0]["fingerprint"]["after"]["databases"] == 2
+    assert "new-cluster-disk" not in json.dumps(report)
+
+
 def test_no_replication_is_left(new: Couch) -> None:
     rows = new.get("_replicator", "_all_docs")["rows"]
     assert [row["id"] for row in rows if not row["id"].startswith("_design/")] == []

@@ -191,7 +191,8 @@ class Tally(object):
 
     def _count(self, found):
         # type: (List[Dict[str, Any]]) -> None
-        self._refine([one for one in found if one["difference"] == "revisions" and one["source"]["revisions"] != one["target"]["revisions"]])
+        common = [one for one in found if one["difference"] == "revisions"]
+        self._refine([one for one in common if one["source"]["revisions"] != one["target"]["revisions"]])
         for one in found:
             kind = one["difference"]
             self.counts[kind] += 1

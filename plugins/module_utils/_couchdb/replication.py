@@ -68,7 +68,7 @@ REFUSED_BEFORE = "refused_before"
 REMEDIES = (
     (("unauthorized", "forbidden"), "check that both users are server administrators"),
     (("tls_alert", "certificate"), "make the target's replicator trust the certificates of both servers"),
-    (("nxdomain", "conn_failed", "econnrefused", "db_not_found"), "check that the target reaches both servers by the given names and ports"),
+    (("nxdomain", "conn_failed", "econnrefused", "db_not_found"), "check that the target reaches both servers at the given addresses"),
     (("too_large", "too_long"), "raise the size limits of the target"),
 )
 STALLED = 10.0
@@ -229,7 +229,8 @@ class Replication(object):
         is_exempt = validation.exempt(self._source, self._target, self._databases, self._params["target"]["username"])
         status = self._run(poller, tell)
         # The server reloads validation functions asynchronously, so the first batch can still have met the old ones.
-        if status["doc_write_failures"] and (long_ids.copy(self._source, self._target, self._databases) or is_exempt):
+        # Without an earlier document, only a second job separates new rejections from those in the checkpoint.
+        if status["doc_write_failures"] and (long_ids.copy(self._source, self._target, self._databases) or is_exempt or not found):
             self._wanted.setdefault("since_seq", 0)
             status = self._run(poller, tell)
         return dict(status, changed=True)

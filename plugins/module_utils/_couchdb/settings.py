@@ -118,7 +118,7 @@ def _engine(client):
     """Every version before 3.0 uses SpiderMonkey 1.8.5. From then on it depends on the build, which _versions reports."""
     if client.api() < (3, 0):
         return "spidermonkey 1.8.5"
-    if client.api() < (3, 2, 1):
+    if client.api() < (3, 2):
         return "unknown"
     engine = (client.find("/_node/_local/_versions") or {}).get("javascript_engine") or {"name": "unknown"}
     return " ".join(engine[key] for key in ("name", "version") if key in engine)

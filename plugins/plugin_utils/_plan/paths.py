@@ -73,8 +73,8 @@ _NO_COMPACTION = Note(
 )
 _NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3,)))
 _BY_REPLICATION = (
-    Step("replicate every database into the new cluster, and copy its security object"),
-    Step("compare every document, once nobody writes to the old cluster"),
+    Step("replicate the databases, and copy their properties, security objects and local documents"),
+    Step("compare documents, metadata and view results after writes have stopped"),
     Step("remove the replications, if requested"),
 )
 

@@ -135,6 +135,8 @@ def _done(done: Nodes, nodes: Nodes, back: bool) -> str:
 
 def _moved(done: Nodes) -> str:
     if all(map(status.is_whole, done)):
+        if any(node["fingerprint"]["before"].get("unselected") for node in done):
+            return f"The selected databases of {_some(done)} are in {words.releases(done)}"
         return f"All data of {_some(done)} is in {words.releases(done)}"
     return f"{_some(done)} {_verb(done, 'was', 'were')} migrated to {words.releases(done)}{_proof(done)}"
 

@@ -1,120 +1,156 @@
 ---
 argument_specs:
   detect:
-    short_description: Find out what both clusters hold, and how far an earlier run came
+    short_description: Query both clusters and read the migration state
     description:
       - Changes nothing. Sets C(fleet_node), C(fleet_phases) and C(cloudant_to_new_cluster_scene).
-      - The variables of the new cluster, C(cloudant_new_*), are read from the hosts of O(cloudant_to_new_cluster_nodes).
     author: dbfleet contributors
     options: &options
       cloudant_to_new_cluster_databases:
-        description:
-          - Patterns of the databases to move, as a shell has them.
-          - What each cluster has for itself (C(_replicator), C(_global_changes) and the like) is never moved.
+        description: Shell patterns of the databases to migrate. Of the system databases, only C(_users) is migrated.
         type: list
         elements: str
         default: ["*"]
       cloudant_to_new_cluster_writes_are_off:
-        description: Whether no application writes to the old cluster any more. The run proves it, and then compares.
+        description: Whether writes to these databases have stopped in the old cluster. The run checks that, then compares.
         type: bool
         default: false
       cloudant_to_new_cluster_finish:
-        description: Whether the applications use the new cluster, so that the replications can go.
+        description: Whether the applications use the new cluster, so that the replication documents can be removed.
         type: bool
         default: false
       cloudant_to_new_cluster_parallel:
-        description: How many databases are replicated at once.
+        description: Number of databases replicated concurrently. Lower it to spare the old cluster.
         type: int
         default: 25
       cloudant_to_new_cluster_limit:
-        description: Seconds for which a replication, or the building of a view, may make no progress.
+        description: Seconds that a replication or a view build may make no progress.
         type: int
         default: 600
       cloudant_to_new_cluster_watch:
-        description: Seconds for which nobody may write to the old cluster before the comparison.
+        description: Seconds without writes to the old cluster that are required before the comparison.
         type: int
         default: 10
+      cloudant_to_new_cluster_sample:
+        description: Documents per database whose bodies and attachments are compared. All revisions are always compared.
+        type: int
+        default: 100
       cloudant_to_new_cluster_work_dir:
-        description:
-          - Folder in which the comparison keeps ids and revisions, on the host that asks.
-          - It takes 200 bytes for each document of the databases that are compared at once, which are four.
+        description: Directory on O(cloudant_db_delegate) for the comparison, which needs 200 bytes per document of four databases.
         type: str
-        default: That for temporary files
+        default: The temporary directory
       cloudant_to_new_cluster_nodes:
-        description: The hosts of the new cluster in the inventory. They are asked over HTTP only.
+        description: Inventory hosts of the new cluster. The variables C(cloudant_new_*) are read from them.
         type: list
         elements: str
         default: The group C(cloudant_new)
+      cloudant_new_host:
+        description: Address of a new node, as seen from O(cloudant_db_delegate) and the new cluster.
+        type: str
+        default: C(ansible_host)
+      cloudant_new_port:
+        description: Clustered HTTP port of a new node.
+        type: int
+        default: 5984
+      cloudant_new_ssl:
+        description: Whether the new cluster uses HTTPS.
+        type: bool
+        default: false
+      cloudant_new_validate_certs:
+        description: Whether to verify the new cluster's certificates.
+        type: bool
+        default: true
+      cloudant_new_ca_path:
+        description: CA file for the new cluster, on O(cloudant_db_delegate).
+        type: str
+        default: The default CA bundle
+      cloudant_new_admin_user:
+        description: A server administrator of the new cluster.
+        type: str
+        default: ""
+      cloudant_new_admin_password:
+        description: That administrator's password.
+        type: str
+        default: ""
+        no_log: true
+      cloudant_new_timeout:
+        description: Seconds to wait for a response of the new cluster.
+        type: int
+        default: 30
+      cloudant_new_data_dir:
+        description: Directory on a new node whose free space is checked.
+        type: str
+        default: C([couchdb] database_dir), relative to C(/opt/couchdb)
       cloudant_db_host:
-        description: Name or address of the node that speaks for the old cluster, as seen from O(cloudant_db_delegate) and from the new cluster.
+        description: Address of an old node, as seen from O(cloudant_db_delegate) and the new cluster.
         type: str
         default: C(ansible_host)
       cloudant_db_port:
-        description: Port of its clustered HTTP interface.
+        description: Clustered HTTP port of an old node.
         type: int
         default: 5984
       cloudant_db_ssl:
-        description: Whether that port speaks HTTPS.
+        description: Whether the old cluster uses HTTPS.
         type: bool
         default: false
       cloudant_db_validate_certs:
-        description: Verify the certificate.
+        description: Whether to verify the old cluster's certificates.
         type: bool
         default: true
       cloudant_db_ca_path:
-        description: Path, on the host that asks, of the CA certificates to verify with.
+        description: CA file for the old cluster, on O(cloudant_db_delegate).
         type: str
-        default: Those of the Python library requests
+        default: The default CA bundle
       cloudant_db_admin_user:
-        description: Name of a server administrator of the old cluster.
+        description: A server administrator of the old cluster.
         type: str
         default: ""
       cloudant_db_admin_password:
-        description: Password of that administrator.
+        description: That administrator's password.
         type: str
         default: ""
         no_log: true
       cloudant_db_timeout:
-        description: Upper limit in seconds for one answer.
+        description: Seconds to wait for a response of the old cluster.
         type: int
         default: 30
       cloudant_db_delegate:
-        description: The host from which both clusters are asked. C(localhost) is the controller. It needs the Python library C(requests).
+        description: The host that queries both clusters. It needs the Python library C(requests).
         type: str
         default: localhost
   preflight:
-    author: dbfleet contributors
-    short_description: Ask the members of both clusters whether all is well
+    short_description: Check both clusters
     description:
       - Changes nothing. Sets C(fleet_findings).
+    author: dbfleet contributors
     options: *options
   stage:
-    author: dbfleet contributors
     short_description: Replicate the smallest database
     description:
-      - Fails where the new cluster does not reach the old one, or may not read or write.
+      - Fails if the new cluster cannot reach the old one, or lacks rights.
+    author: dbfleet contributors
     options: *options
   copy:
-    author: dbfleet contributors
-    short_description: Bring over what the new cluster does not have yet
+    short_description: Copy documents and metadata, and build the views
     description:
-      - A round of replications, access rights and views. Where applications may write, sets C(fleet_waiting); else proves that none does.
+      - Sets C(fleet_waiting) while writes are allowed. Otherwise checks that they have stopped.
+    author: dbfleet contributors
     options: *options
   compare:
-    author: dbfleet contributors
-    short_description: Prove that both clusters hold the same documents
+    short_description: Verify the copies
     description:
-      - Fails where they differ. Sets C(fleet_fingerprint), and C(fleet_waiting) unless O(cloudant_to_new_cluster_finish).
+      - Fails on differences. Sets C(fleet_fingerprint), and C(fleet_waiting) unless O(cloudant_to_new_cluster_finish).
+    author: dbfleet contributors
     options: *options
   finish:
-    author: dbfleet contributors
-    short_description: Remove the replications, and note that all is over
+    short_description: Finish the batch and remove the replication documents
     description:
-      - Fails where somebody wrote to the old cluster since the comparison. The old cluster stays as it is.
+      - Requires that C(compare) has passed in the same run.
+    author: dbfleet contributors
     options: *options
   verify:
-    author: dbfleet contributors
-    short_description: See that the cluster that has the data answers
+    short_description: Check that the cluster in use responds
     description:
       - Changes nothing.
+    author: dbfleet contributors
     options: *options

@@ -4,7 +4,7 @@
 
 - name: Report rejected documents
   ansible.builtin.include_tasks: rejected.yml
-  when: __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('rejected') | length > 0
+  when: __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('refused') | length > 0
 
 # A verified database is updated only right before a comparison, which renews its baseline.
 - name: Copy security objects, limits and local documents

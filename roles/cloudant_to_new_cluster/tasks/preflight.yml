@@ -23,7 +23,7 @@
       vars:
         ansible_become: false
         __cloudant_to_new_cluster_addresses:
-          source: "{{ inventory_hostname | dbfleet.upgrade.cloudant_to_new_cluster('members', hostvars, groups['cloudant_db'] | default([]))
+          source: "{{ inventory_hostname | dbfleet.upgrade.cloudant_to_new_cluster('mates', hostvars, groups['cloudant_db'] | default([]))
             | dbfleet.upgrade.cloudant_to_new_cluster('nodes', hostvars, 'cloudant_db') }}"
           target: "{{ __cloudant_to_new_cluster_nodes | dbfleet.upgrade.cloudant_to_new_cluster('nodes', hostvars, 'cloudant_new') }}"
 

@@ -3,7 +3,7 @@
 - name: Find the rejected documents
   ansible.builtin.include_tasks: compare_databases.yml
   vars:
-    __cloudant_to_new_cluster_names: "{{ __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('rejected') }}"
+    __cloudant_to_new_cluster_names: "{{ __cloudant_to_new_cluster_jobs | dbfleet.upgrade.cloudant_to_new_cluster('refused') }}"
     __cloudant_to_new_cluster_with_views: false
 
 - name: Fail if rejected documents are missing

@@ -38,6 +38,7 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
     sources = sorted({*state["sources"], request["urls"][0]})
     patterns = [str(pattern) for pattern in request["patterns"]]
     databases, internal = select(old, patterns)
+    unselected = sorted(set(select(old, ["*"])[0]) - set(databases))
     jobs = _jobs(new, sources)
     targets = new.get("details") or {}
     entries, lost = _surviving(state["databases"], databases, targets)
@@ -71,11 +72,8 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
         "in_use": [
             name for name in databases if "counts" in entries[name] and (finish or entries[name].get("finished"))
         ],
-        "remaining": [
-            name
-            for name in sorted(set(select(old, ["*"])[0]) - set(databases))
-            if not entries.get(name, {}).get("finished")
-        ],
+        "unselected": len(unselected),
+        "remaining": [name for name in unselected if not entries.get(name, {}).get("finished")],
         "internal": internal,
         "occupied": occupied,
         "modified": modified,

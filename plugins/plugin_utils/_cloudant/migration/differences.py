@@ -33,7 +33,7 @@ REMEDIES = {
     " or their database was recreated, purge them or delete the database in the new cluster too",
     "document-conflicts": "resolve the conflicts in the new cluster",
     "views-differ": "enable the query server in the new cluster, or change the design document in the old one so that it works on both",
-    "security-differs": "align _security, for example with dbfleet.upgrade.couchdb_security; it is not copied after the first verification",
+    "security-differs": "align _security, which is not copied after the first verification (dbfleet.upgrade.couchdb_security does it)",
     "users-security": "set [couchdb] users_db_security_editable = true on the new nodes and align _users/_security",
     "properties-differ": "set the same limits on both sides",
     "local-documents-differ": "align the _local documents",
@@ -81,8 +81,8 @@ class Assessment:
                     merged and id_ == OCCUPIED,
                 )
             if recent:
-                # A late write to the old cluster also shows as a recent conflict.
-                by_clients = id_ == OCCUPIED or not self._entry.get("written")
+                # A late write to the old cluster also causes a recent conflict, or a recent extra if it is purged after its copy.
+                by_clients = not (purged if kind == "extra" else kind == "conflicts" and self._entry.get("written"))
                 self._add(
                     id_,
                     f"{plural(recent, 'document')} {text} since the verification ({_ids(result['examples']['recent_' + kind])})",

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db import of_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 
@@ -44,7 +44,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     # A member that is down can be the only one with the latest writes.
     unhealthy = [
         {**one, "message": f"In the {name} cluster: {one['message']}"}
-        for (name, info), cluster in zip(sides.items(), members)
+        for (name, info), cluster in zip(sides.items(), members, strict=True)
         if info["clustered"]
         for one in of_cluster(cluster)
     ]
@@ -218,7 +218,7 @@ def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
         yield finding(
             "document-size",
             "warning",
-            f"The document size limit is {new['max_document_size']:,} bytes in the new cluster and {old['max_document_size']:,} in the old one",
+            f"The document limit is {new['max_document_size']:,} bytes in the new cluster and {old['max_document_size']:,} in the old one",
             "raise [couchdb] max_document_size in the new cluster if documents can be larger",
         )
     before, after = old["settings"], new["settings"]

@@ -44,7 +44,7 @@ def nodes(hosts: Sequence[str], hostvars: Facts, prefix: str) -> list[dict[str, 
     ]
 
 
-def members(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
+def mates(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
     """Return a host followed by the others with the same fleet_cluster, which can be unset."""
     cluster = hostvars[name].get("fleet_cluster")
     return [name, *(host for host in hosts if host != name and hostvars[host].get("fleet_cluster") == cluster)]

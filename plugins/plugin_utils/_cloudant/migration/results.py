@@ -32,7 +32,7 @@ def changed(result: Facts) -> list[str]:
     return sorted(name for name, one in result["databases"].items() if one["changed"])
 
 
-def rejected(result: Facts) -> list[str]:
+def refused(result: Facts) -> list[str]:
     """Return the databases in which the new cluster rejected documents."""
     return sorted(name for name, one in result["databases"].items() if one["doc_write_failures"])
 
@@ -70,7 +70,7 @@ def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
             found.notes.append(
                 f"{name}: documents were missing in the new cluster, so it was replicated again from the start"
             )
-        outcome = {"counts": _counts(one), "notes": found.notes}
+        outcome = {"counts": document_counts(one), "notes": found.notes}
         # A result with a failed database is masked throughout, which can garble a sequence that contains the password.
         if set(found.problems) <= accept and one and "marks" in one and MASK not in str(one["marks"]):
             since = entry.get("since", 0) if name in in_use else one["marks"]["target"]["seq"]
@@ -87,7 +87,8 @@ def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
     return {**batch, "state": {**batch["state"], "databases": entries}, "failed": failed}
 
 
-def _counts(result: Facts | None) -> list[int]:
+def document_counts(result: Facts | None) -> list[int]:
+    """Return how many documents the source has, and how many of them the target has."""
     if not result or result.get("failed"):
         return [0, 0]
     total = result["documents"]["source"]
@@ -143,14 +144,12 @@ def _record(
     ]
     if any(entry["marks"]["source"]["local"] is None for entry in entries.values() if "marks" in entry):
         notes.append("the old cluster cannot list _local documents, so they were not migrated")
+    left = {"unselected": batch["unselected"]} if batch["unselected"] else {}
     return {
         "level": "documents",
         "method": "revisions",
-        "before": {"databases": len(entries), "documents": before},
-        "after": {"databases": len(entries), "documents": after},
-        "scope": f"{len(entries)} of {len(entries) + len(batch['remaining'])} remaining databases"
-        if batch["remaining"]
-        else "",
+        "before": {"databases": len(entries), "documents": before, **left},
+        "after": {"databases": len(entries), "documents": after, **left},
         "sentence": f"compared the revisions of {plural(before, 'document')} in {plural(len(entries), 'database')},"
         " sampled content, properties, security and index results",
         "differences": _first(differences, IN_REPORT),

@@ -71,7 +71,8 @@ class Database(object):
 
     def info(self):
         deleted = len([row for row in self.rows if row[3]])
-        return {"doc_count": len(self.rows) - deleted, "doc_del_count": deleted, "instance_start_time": str(self.made)}
+        counts = {"doc_count": len(self.rows) - deleted, "doc_del_count": deleted}
+        return dict(counts, instance_start_time=str(self.made), update_seq=self._numbered(self.last))
 
     def unknown(self, revisions):
         """What _revs_diff says: those of the revisions that no document has or had."""
@@ -133,14 +134,18 @@ class Couch(object):
             "_scheduler": lambda: self._scheduler(names[1:]),
             "_all_dbs": lambda: answer(sorted(self.databases)),
             "_dbs_info": lambda: answer([self._info(name) for name in body["keys"]]),
-            "_node": lambda: self._setting(names[-1]),
+            "_node": lambda: self._node(names[1:]),
+            "_config": lambda: answer({"couchdb": self.settings}) if self.version < "2" else NO_DATABASE,
+            "_membership": lambda: answer({"all_nodes": ["n@h"], "cluster_nodes": ["n@h"]}),
         }
         if names[0] in known:
             return known[names[0]]()
+        if method == "PUT" and len(names) == 1:
+            self.add(names[0])
         if names[0] not in self.databases:
             return NO_DATABASE
         found = self._of_database(self.databases[names[0]], names, method, dict(parse_qsl(query)), body)
-        return Answer(200, io.BytesIO(found.text.encode("utf-8"))) if stream else found
+        return Answer(200, io.BytesIO(found.text.encode("utf-8"))) if stream and found.code == 200 else found
 
     def _info(self, name):
         """Only from 2.2 on. One that was deleted has no info."""
@@ -149,8 +154,10 @@ class Couch(object):
         known = name in self.databases
         return {"key": name, "info": self.databases[name].info()} if known else {"key": name, "error": "not_found"}
 
-    def _setting(self, key):
-        return answer(self.settings[key]) if key in self.settings else answer({"error": "not_found", "reason": "unknown_config_value"}, 404)
+    def _node(self, names):
+        if self.version < "2" or (names[0] == "_local" and self.version < "2.1.2"):
+            return NO_DATABASE
+        return answer({"couchdb": self.settings} if names[1] == "_config" else {})
 
     def _scheduler(self, names):
         if self.version < "2.1":
@@ -171,11 +178,14 @@ class Couch(object):
                 database.security = body
             return answer(database.security)
         if part == "_local_docs" and self.version >= "2":
-            return answer({"total_rows": None, "offset": None, "rows": [{"id": name} for name in database.local]})
+            return answer({"rows": [{"id": name, "doc": {"session_id": "x"}} for name in database.local]})
+        if part in ("_revs_limit", "_compact") or (part == "_purged_infos_limit" and self.version >= "2.3"):
+            return answer(1000)
         if part == "_revs_diff":
             return answer(database.unknown(body))
         if part == "_all_docs" and method == "GET":
-            return answer({"rows": [{"id": name} for name in sorted(database.bodies)]})
+            names = [name for name in sorted(database.bodies) if name.startswith(json.loads(query.get("startkey", '""')))]
+            return answer({"rows": [{"id": name, "doc": database.bodies[name]} for name in names]})
         if part == "_all_docs":
             rows = [{"id": name, "doc": database.bodies[name]} for name in body["keys"] if name in database.bodies]
             return answer({"rows": rows + [{"key": "x", "error": "not_found"}]})

@@ -13,13 +13,14 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import compare as comparison
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import compare_revisions
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.couch import Couch, connector
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.couch import pair as pair_of
 
 pytest.importorskip("requests")
 
-NONE = {"missing": 0, "extra": 0, "newer": 0, "revisions": 0, "moving": 0}
+NONE = {"missing": 0, "extra": 0, "newer": 0, "revisions": 0, "moving": 0, "conflicts": 0}
 
 
 class Pair(object):
@@ -44,10 +45,14 @@ class Pair(object):
             self.pauses.pop(0)()
 
     def compare(self, **more):
-        params = pair_of(database=self.name, sample=100, wait=0, work_dir=str(self.folder))
+        params = pair_of(database=self.name, sample=100, wait=0, work_dir=str(self.folder), views=False, target_since={})
         params.update(more)
         connect = connector(self.old, self.new)
         return comparison.compare(params, connect, lambda: self.time, self.sleep, self.told.append)
+
+
+def feeds_read(couch):
+    return sum(path.endswith("_changes") for _method, path, _body in couch.asked)
 
 
 @pytest.fixture
@@ -121,7 +126,7 @@ def test_several_databases_in_one_call(pair):
 def test_many_files_say_what_one_does(pair, monkeypatch):
     """Ten documents at once, of a thousand, with a few lines in the memory."""
     monkeypatch.setattr(comparison, "PART", 10)
-    monkeypatch.setattr(comparison, "KEPT", 7)
+    monkeypatch.setattr(compare_revisions, "BUFFERED", 7)
     most = []
     monkeypatch.setattr(comparison.Tally, "add", lambda tally, *sides: most.append(len(sides[0])) or add(tally, *sides))
     for number in range(1000):
@@ -175,7 +180,7 @@ def test_what_is_on_its_way_is_given_time(pair):
 def test_a_difference_that_stays_is_one_however_late_it_came(pair):
     """The target refuses what is written during the comparison."""
     writes = [lambda: pair.source.put("refused", "1-a")]
-    pair.old.feeds = lambda name: writes and len(pair.old.asked) > 2 and writes.pop()()
+    pair.old.feeds = lambda name: writes and feeds_read(pair.old) > 1 and writes.pop()()
     found = pair.compare(wait=5)
     assert found["differences"] == dict(NONE, missing=1) and not found["moving"]
 
@@ -184,11 +189,11 @@ def test_a_document_that_was_purged_meanwhile_is_not_taken_for_there(pair):
     """No feed tells of it, and neither does one of a database that was made anew under its name."""
     pair.both("a", "1-a")
     pair.both("b", "1-a")
-    pair.new.feeds = lambda name: len(pair.new.asked) == 3 and pair.target.remove("a")
+    pair.new.feeds = lambda name: feeds_read(pair.new) == 2 and pair.target.remove("a")
     with pytest.raises(FleetError) as caught:
         pair.compare(wait=3)
     assert caught.value.facts["reason"] == "feed"
-    assert "t/one+x at http://new:5984 names 2 documents, and the database says that it has 1" in str(caught.value)
+    assert "t/one+x at http://new:5984 lists 2 documents, but the database counts 1" in str(caught.value)
 
 
 def test_one_revision_with_two_contents(pair):
@@ -197,7 +202,7 @@ def test_one_revision_with_two_contents(pair):
     pair.source.put("body", "1-a", value=1)
     pair.target.put("body", "1-a", value=2)
     pair.source.put("file", "1-a", _attachments={"f": stub})
-    pair.target.put("file", "1-a", _attachments={"f": dict(stub, digest="md5-y")})
+    pair.target.put("file", "1-a", _attachments={"f": dict(stub, content_type="text/html")})
     found = pair.compare()
     assert found["differences"] == NONE and not found["equal"]
     assert found["sample"] == {"documents": 3, "different": ["body", "file"]}
@@ -227,13 +232,13 @@ def test_local_documents_that_nothing_carries_are_named(pair):
     pair.source.local = ["_local/" + name for name in checkpoints + ["purge-mrview-x", "settings", "copied"]]
     pair.target.local = ["_local/copied", "_local/6fc80472645f1b63c145f4dfb81856bc"]
     found = pair.compare()
-    assert found["equal"] and found["local"] == {"missing": 1, "first": ["_local/settings"]}
+    assert found["equal"] and found["local"] == {"missing": 1, "first": ["_local/settings"], "different": [], "extra": []}
     pair.old.version = "1.6.1"
     assert pair.compare()["local"] is None
 
 
 def test_progress_is_told_while_the_feeds_are_read(pair, monkeypatch):
-    monkeypatch.setattr(comparison, "TOLD", 0.01)
+    monkeypatch.setattr(comparison.pair, "PROGRESS_INTERVAL", 0.01)
     told = threading.Event()
     pair.told = type("Told", (list,), {"append": lambda self, found: list.append(self, found) or told.set()})()
     pair.both("a", "1-a")
@@ -243,7 +248,7 @@ def test_progress_is_told_while_the_feeds_are_read(pair, monkeypatch):
 
 
 def test_a_side_that_fails_does_not_wait_for_the_other(pair, monkeypatch):
-    monkeypatch.setattr(comparison, "TOLD", 0.01)
+    monkeypatch.setattr(comparison.pair, "PROGRESS_INTERVAL", 0.01)
     failed = threading.Event()
     late = []
     pair.old.feeds = lambda name: late.append(not failed.wait(20))

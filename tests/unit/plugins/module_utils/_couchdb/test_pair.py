@@ -57,11 +57,11 @@ def test_many_failures_are_enough():
 
     with pytest.raises(FleetError) as caught:
         pair.for_each({"databases": [str(number) for number in range(50)], "parallel": 1}, answer)
-    assert "10 of 50 databases failed, and 40 were not begun" in str(caught.value)
+    assert "10 of 50 databases failed, and 40 were not started" in str(caught.value)
 
 
 def test_progress_is_told_of_all_and_of_one_at_work(monkeypatch):
-    monkeypatch.setattr(pair, "TOLD", 0.01)
+    monkeypatch.setattr(pair, "PROGRESS_INTERVAL", 0.01)
     told, enough = [], threading.Event()
 
     def answer(params, tell):
@@ -79,7 +79,7 @@ def test_progress_is_told_of_all_and_of_one_at_work(monkeypatch):
 
 
 def test_whoever_listens_can_end_it(monkeypatch):
-    monkeypatch.setattr(pair, "TOLD", 0.01)
+    monkeypatch.setattr(pair, "PROGRESS_INTERVAL", 0.01)
     forever = threading.Event()
 
     def end(_progress):

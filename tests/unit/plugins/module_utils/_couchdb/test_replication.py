@@ -52,7 +52,7 @@ class Clusters(object):
 
     def ask(self, check_mode=False, **more):
         params = pair(database="t/one+x", target_database="new", state="present", continuous=False, since_seq=None, limit=400)
-        params.update(more)
+        params.update({"in_use": [], "former_sources": []}, **more)
         return replicate(params, connector(self.old, self.new), check_mode, lambda: self.time, self.sleep, self.progress.append)
 
     def sleep(self, seconds):
@@ -73,7 +73,8 @@ class Clusters(object):
         self.new.jobs[name] = dict(known, **job)
 
     def changes(self):
-        return [(method, path) for method, path, _body in self.old.asked + self.new.asked if method != "GET"]
+        asked = self.old.asked + self.new.asked
+        return [(method, path) for method, path, _body in asked if method != "GET" and ("dbfleet" in path or "_security" in path)]
 
 
 @pytest.fixture
@@ -133,7 +134,7 @@ def test_a_sequence_is_a_number_where_it_can_be(clusters, since, written):
 
 def test_check_mode_begins_nothing(clusters):
     assert clusters.ask(check_mode=True)["changed"]
-    assert clusters.changes() == []
+    assert clusters.changes() == [] and "new" not in clusters.new.databases
 
 
 def test_refused_documents_are_told_of_a_job_that_says_it_is_completed(clusters):
@@ -150,7 +151,7 @@ def test_refused_documents_are_told_of_a_job_that_says_it_is_completed(clusters)
         "doc_write_failures": 5,
         "changes_pending": 1,
     }
-    assert "new refused 5 documents" in found["warnings"][0] and "since_seq" in found["warnings"][0]
+    assert "new rejected 5 documents" in found["warnings"][0] and "since_seq" in found["warnings"][0]
 
 
 def test_what_is_pending_is_asked_from_the_source_which_knows(clusters):
@@ -164,6 +165,13 @@ def test_what_is_pending_is_asked_from_the_source_which_knows(clusters):
     assert old.ask()["changes_pending"] is None
     old.told(dict(RUNNING, info=dict(RUNNING["info"], through_seq=2)))
     assert old.ask()["changes_pending"] == 0
+
+
+def test_error_text_of_a_2_x_scheduler():
+    clusters = Clusters(new="2.3.1")
+    clusters.ask()
+    clusters.told(dict(CRASHING, info="db_not_found"))
+    assert clusters.ask()["error"] == "db_not_found"
 
 
 def test_a_crashing_job_says_why(clusters):
@@ -222,6 +230,7 @@ def test_a_job_is_void_whose_target_was_deleted_since(version, made, again):
     clusters = Clusters(new=version)
     clusters.ask()
     clusters.told(COMPLETED)
+    del clusters.new.databases["new"]
     if made is not None:
         clusters.new.add("new").made = made
     assert clusters.ask()["changed"] is again

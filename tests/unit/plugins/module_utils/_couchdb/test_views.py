@@ -49,6 +49,7 @@ class Building(object):
     def __init__(self, **answers):
         rows = [{"id": name, "doc": dict(doc, _id=name)} for name, doc in DESIGNS.items()]
         usual = {ALL: answer({"rows": rows}), INFO: [pending(7), pending(4)], OTHER: pending(0), VIEWED: [BUILT]}
+        usual["GET /t%2Fone"] = answer({})
         self.server = Server(dict(usual, **answers))
         self.time = 0.0
         self.told = []
@@ -66,7 +67,7 @@ class Building(object):
 def test_what_is_not_built_is_asked_for():
     building = Building()
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
-    assert building.server.asked.count(VIEWED) == 1 and len(building.server.asked) == 4
+    assert building.server.asked.count(VIEWED) == 1 and len(building.server.asked) == 5
 
 
 def test_what_is_built_is_left_alone_and_check_mode_builds_nothing():

@@ -2,290 +2,143 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-from __future__ import annotations
+"""Decisions of the CouchDB migration that real servers cannot trigger. The others are in tests/engine/couchdb."""
 
-from typing import Any
+from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant import new_cluster
-
-OLD_URL, NEW_URL = "http://old:5984", "https://new:6984"
-OLD: dict[str, Any] = {
-    "product": "couchdb",
-    "version": "2.3.1",
-    "api_version": "2.3.1",
-    "uuid": "a",
-    "databases": {"_users": 3, "_replicator": 2, "_global_changes": 9, "b": 1, "big": 70, "a/x": 1},
-    "replications": ["to the office"],
-    "max_document_size": 4294967296,
-}
-NEW: dict[str, Any] = {
-    "product": "couchdb",
-    "version": "3.5.0",
-    "api_version": "3.5.0",
-    "uuid": "b",
-    "databases": {"_users": 1, "_replicator": 2},
-    "replications": [],
-    "max_document_size": 8000000,
-}
-LOOK: dict[str, Any] = {"package": {"arch": "amd64", "manager": "dpkg"}, "disk": {"state_dir": {"free": 5}}}
-MEMBERS = {"names": ["couchdb@x"], "nodes": [], "problems": []}
-
-
-def scene(old: Any = None, new: Any = None, note: Any = None, patterns: Any = ("*",)) -> dict[str, Any]:
-    return new_cluster.scene({**OLD, **(old or {})}, {**NEW, **(new or {})}, note or {}, patterns, [OLD_URL, NEW_URL])
-
-
-def found(seen: dict[str, Any], old: Any = None, new: Any = None) -> dict[str, str]:
-    """The findings but for those that both sides of these tests have."""
-    sides = MEMBERS if old is None else old, {"names": ["couchdb@y"], "problems": []} if new is None else new
-    told = new_cluster.preflight(seen, *sides)
-    usual = ("document-size", "replications-own")
-    return {one["id"]: one["severity"] for one in told if one["id"] not in usual}
-
-
-def test_the_new_cluster_is_reached_by_the_variables_of_its_first_host() -> None:
-    hostvars: dict[str, Any] = {
-        "n1": {
-            "ansible_host": "10.0.0.1",
-            "cloudant_new_admin_user": "admin",
-            "cloudant_new_admin_password": "pw",
-            "cloudant_new_ssl": True,
-        },
-        "n2": {"cloudant_new_host": "n2.lan", "cloudant_new_port": "6984"},
-    }
-    expected = {"host": "10.0.0.1", "username": "admin", "password": "pw", "ssl": True}
-    assert new_cluster.new_server(["n1", "n2"], hostvars) == expected
-    assert new_cluster.new_server([], hostvars) == {"host": ""}
-    assert new_cluster.url(expected) == "https://10.0.0.1:5984"
-    assert new_cluster.nodes(["n1", "n2"], hostvars, "cloudant_new") == [
-        {"host": "10.0.0.1", "port": 5984},
-        {"host": "n2.lan", "port": 6984},
-    ]
-
-
-@pytest.mark.parametrize(
-    ("clusters", "expected"),
-    [(("east", "east", "west"), ["a", "b"]), ((None, None, None), ["a", "b", "c"]), ((None, "east", None), ["a", "c"])],
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, effective
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration import (
+    batch,
+    deprecated,
+    disk,
+    findings,
+    hosts,
+    results,
+    state,
 )
-def test_the_members_of_the_old_cluster(clusters: Any, expected: list[str]) -> None:
-    hostvars = {name: {"fleet_cluster": one} if one else {} for name, one in zip("abc", clusters, strict=True)}
-    assert new_cluster.mates("a", hostvars, ["c", "b", "a"]) in (expected, [expected[0], *expected[:0:-1]])
+
+HEALTHY, DOWN = {"problems": []}, {"failed": True, "msg": "connection refused"}
 
 
-@pytest.mark.parametrize(
-    ("product", "names", "patterns", "wanted", "left"),
-    [
-        ("couchdb", ["_users", "_replicator", "_global_changes", "_other", "a"], ["*"], ["_users", "a"], []),
-        (
-            "couchdb",
-            ["_users", "metrics", "east/1", "east/2"],
-            ["east/*", "metrics"],
-            ["east/1", "east/2", "metrics"],
-            [],
-        ),
-        ("cloudant", ["_users", "metrics", "stats", "dbs", "a"], ["*"], ["_users", "a"], ["dbs", "metrics", "stats"]),
-        ("cloudant", ["_users", "metrics", "stats"], ["*", "metrics"], ["_users", "metrics"], ["stats"]),
-    ],
-)
-def test_what_belongs_to_a_cluster_stays_there(product: str, names: Any, patterns: Any, wanted: Any, left: Any) -> None:
-    found = new_cluster.chosen({"product": product, "databases": dict.fromkeys(names, 0)}, patterns)
-    assert found == (wanted, left)
-
-
-def test_the_smallest_database_is_the_first() -> None:
-    assert scene()["databases"] == ["a/x", "b", "_users", "big"]
-
-
-def test_a_note_counts_for_the_cluster_that_it_is_about() -> None:
-    compared = {"b": [1, 1], "gone": [2, 2]}
-    seen = scene(note=new_cluster.note({"cluster": "b"}, compared, "moving"))
-    assert (seen["compared"], seen["state"]) == ({"b": [1, 1]}, "moving")
-    assert new_cluster.summary(LOOK, scene(note=new_cluster.note({"cluster": "b"}, compared, "moved")), "east")["moved"]
-    other = scene(note=new_cluster.note({"cluster": "c"}, compared, "moved"))
-    assert (other["compared"], other["state"]) == ({}, "moving")
-    assert scene(new={"uuid": None})["cluster"] == NEW_URL
-
-
-def test_what_was_compared_is_not_taken_for_documents_of_the_new_cluster() -> None:
-    """A run that was cut off may have removed the replications by which they are known."""
-    there = {"databases": {"_replicator": 1, "b": 1}}
-    assert scene(new=there)["occupied"] == ["b"]
-    assert scene(new=there, note=new_cluster.note({"cluster": "b"}, {"b": [1, 1]}, "finishing"))["occupied"] == []
-
-
-def test_the_planner_gets_no_release_where_one_side_is_silent() -> None:
-    assert new_cluster.summary(LOOK, scene(), "east") == {
-        "product": "couchdb",
-        "version": "2.3.1",
-        "target_version": "3.5.0",
-        "moved": False,
-        "arch": "amd64",
-        "package_manager": "dpkg",
-        "package": None,
-        "cluster": "east",
-        "rank": 0,
-        "state_dir_free": 5,
-        "disk_needed": 0,
-    }
-    silent = new_cluster.scene(OLD, {"msg": "no"}, {}, ["*"], [OLD_URL, NEW_URL])
-    facts = new_cluster.summary(LOOK, silent, "east")
-    assert (facts["version"], facts["target_version"]) == ("", "")
-
-
-@pytest.mark.parametrize("side", ["old", "new"])
-def test_a_cluster_that_is_silent_is_the_only_finding(side: str) -> None:
-    answers: dict[str, Any] = {"old": OLD, "new": NEW, side: {"msg": "Nobody answers. What to do: start it."}}
-    seen = new_cluster.scene(answers["old"], answers["new"], {}, ["*"], [OLD_URL, NEW_URL])
-    [only] = new_cluster.preflight(seen, {}, {})
-    assert (only["id"], only["severity"]) == (f"{side}-cluster-unreachable", "error")
-    assert only["message"].endswith("Nobody answers") and "start it" not in only["message"]
-
-
-def test_all_is_well() -> None:
-    assert found(scene()) == {}
-
-
-@pytest.mark.parametrize(
-    ("seen", "expected"),
-    [
-        (scene(patterns=["none*"]), {"databases-none": "error"}),
-        (scene(old={"product": "cloudant", "databases": {"stats": 1, "a": 1}}), {"databases-left": "info"}),
-        (scene(new={"databases": {"_replicator": 1, "b": 0, "_users": 1}}), {}),
-        (scene(new={"databases": {"_replicator": 1, "b": 1}}), {"documents-there": "blocker"}),
-        (scene(new={"databases": {"_replicator": 1, "_users": 2}}), {"documents-there": "blocker"}),
-        (scene(new={"databases": {"_replicator": 1, "b": 1}, "replications": [f"dbfleet {OLD_URL} b b"]}), {}),
-        (scene(new={"databases": {}}), {"replicator-none": "error"}),
-    ],
-)
-def test_what_speaks_against_databases(seen: dict[str, Any], expected: dict[str, str]) -> None:
-    assert found(seen) == expected
-
-
-@pytest.mark.parametrize(
-    ("uuid", "names", "same"), [("a", ["couchdb@x"], True), ("b", ["couchdb@x"], False), ("a", ["couchdb@y"], False)]
-)
-def test_one_cluster_is_not_moved_into_itself(uuid: str, names: list[str], same: bool) -> None:
-    told = found(scene(new={"uuid": uuid}), MEMBERS, {"names": names, "problems": []})
-    assert told == ({"cluster-same": "error"} if same else {})
-
-
-def test_members_that_are_away_are_told_with_their_cluster() -> None:
-    down = {
-        "names": ["x", "y"],
-        "nodes": [],
-        "problems": [{"id": "member-down", "message": "y is away.", "nodes": ["y"]}],
-    }
-    told = [one["message"] for one in new_cluster.preflight(scene(), down, {"msg": "No node can be asked."})]
-    assert told[:2] == ["In the old cluster: y is away.", "In the new cluster: No node can be asked."]
-
-
-def test_limits_and_replications_of_ones_own_are_told() -> None:
-    told = {one["id"]: one for one in new_cluster.preflight(scene(), MEMBERS, {"names": [], "problems": []})}
-    assert "8,000,000 bytes" in told["document-size"]["message"]
-    assert (
-        "1 replication" in told["replications-own"]["message"]
-        and "to the office" in told["replications-own"]["message"]
-    )
-    ours = scene(old={"replications": ["dbfleet http://x a a"], "max_document_size": 8000000})
-    assert new_cluster.preflight(ours, MEMBERS, {"names": [], "problems": []}) == []
-
-
-@pytest.mark.parametrize(
-    ("product", "api", "expected"),
-    [
-        ("couchdb", "1.6.1", {}),
-        ("couchdb", "2.0.0", {"cluster-unchecked": "error"}),
-        ("cloudant", "1.0.0.5-local", {"cluster-unchecked": "error"}),
-    ],
-)
-def test_couchdb_1_has_no_members(product: str, api: str, expected: dict[str, str]) -> None:
-    assert found(scene(old={"product": product, "api_version": api}), {"msg": "There is no /_membership"}) == expected
-
-
-def job(*, changed: bool = False, failures: int | None = 0) -> dict[str, Any]:
-    return {"changed": changed, "doc_write_failures": failures}
-
-
-def test_what_became_of_replications() -> None:
-    jobs = {"databases": {"c": job(changed=True), "b": job(failures=2), "a": job(changed=True, failures=None)}}
-    assert new_cluster.changed(jobs) == ["a", "c"]
-    assert new_cluster.refused(jobs) == ["b"]
-    views = {"databases": {"a": {"failures": {}}, "b": {"failures": {"_design/x": "bad", "_design/y": "bad"}}}}
-    assert new_cluster.copied(["a", "b", "c"], jobs, {"databases": {}}) == "3 databases copied, 2 with something new"
-    assert new_cluster.copied(["a"], jobs, views).endswith("; views that could not be built: b/_design/x, b/_design/y")
-    assert new_cluster.without({"a": [1, 1], "b": [2, 2]}, jobs) == {"b": [2, 2]}
-
-
-def compared(
-    *first: str, moving: bool = False, different: Any = (), documents: int = 10, **counts: int
-) -> dict[str, Any]:
-    """What couchdb_compare says of a database. first: kinds of differences, each with a document of its name."""
+def info(*names, version="3.3.1", local=0, **members):
+    mark = {"properties": {"partitioned": False}, "local": local}
+    api = tuple(map(int, version.split(".")))
     return {
-        "moving": moving,
-        "documents": {"source": documents, "target": documents},
-        "differences": {"missing": 0, "extra": 0, "newer": 0, "revisions": 0, "moving": 0, **counts},
-        "first": [{"id": f"the {kind} one", "difference": kind} for kind in first],
-        "sample": {"documents": 5, "different": list(different)},
+        "product": "couchdb", "version": version, "api_version": version, "uuid": "u", "instance": repr(names), "clustered": api >= (2,),
+        "databases": {"_replicator": 0, **{name: len(name) for name in names}},
+        "details": {name: {"mark": mark, "bytes": 30 << 20, "empty": False, "cloudant_security": name == "keys"} for name in names},
+        "replications": [], "max_document_size": 1, "settings": {**effective({}, api), ENGINE: version}, "hash_formats": [], **members,
+    }  # fmt: skip
+
+
+def scene(old, new, stored=(), patterns=("*",)):
+    request = {"patterns": patterns, "urls": ["http://old", "http://new"], "finish": False, "accept": []}
+    return batch.scene(state.load(dict(stored)), old, new, request)
+
+
+def test_hosts_need_no_facts():
+    hostvars = {
+        "a": {"ansible_host": "10.0.0.1", "cloudant_new_ssl": "false"},
+        "b": {"cloudant_new_port": "1"},
+        "c": {"fleet_cluster": "x"},
     }
+    assert hosts.url(hosts.new_server(["a"], hostvars)) == "http://10.0.0.1:5984"
+    assert hosts.nodes(["b"], hostvars, "cloudant_new") == [{"host": "b", "port": 1}]
+    assert hosts.mates("b", hostvars, list(hostvars)) == ["b", "a"]
+    with pytest.raises(FleetError, match="typo is not in the inventory"):
+        hosts.new_server(["typo"], hostvars)
 
 
 @pytest.mark.parametrize(
-    ("one", "said", "accepted"),
+    ("product", "patterns", "expected"),
     [
-        (compared(), "", ""),
-        (compared("missing", missing=1), "db: 1 document not in the new cluster (the missing one)", None),
-        (
-            compared("revisions", revisions=2),
-            "db: 2 documents of which the new cluster lacks revisions (the revisions one)",
-            None,
-        ),
-        (compared("extra", extra=1), "db: 1 document only in the new cluster (the extra one)", ""),
-        (compared("newer", newer=3), "db: 3 documents changed in the new cluster (the newer one)", ""),
-        (compared(moving=True), "db: written to meanwhile", ""),
-        (compared(different=["x"]), "db: other contents under one revision in x", None),
-        (
-            compared("missing", "extra", missing=1, extra=1),
-            "db: 1 document not in the new cluster, 1 document only in the new cluster (the missing one, the extra one)",
-            "db: 1 document not in the new cluster (the missing one)",
-        ),
+        ("couchdb", ["*"], (["dbs", "shop", "stats", "_users"], [])),
+        ("cloudant", ["*"], (["shop", "_users"], ["dbs", "stats"])),
+        ("cloudant", ["s*", "dbs", "_replicator"], (["dbs", "shop"], ["stats"])),
     ],
 )
-def test_a_difference_is_a_sentence_unless_the_new_cluster_may_have_it(
-    one: Any, said: str, accepted: str | None
-) -> None:
-    result = {"databases": {"db": one}}
-    assert new_cluster.differing(result, []) == ([said] if said else [])
-    accepted = said if accepted is None else accepted
-    assert new_cluster.differing(result, ["documents-there"]) == ([accepted] if accepted else [])
+def test_selection(product, patterns, expected):
+    assert batch.select(info("_users", "stats", "shop", "dbs", product=product), patterns) == expected
 
 
-def test_many_databases_that_differ_are_counted() -> None:
-    result = {"databases": {f"db{number}": compared(missing=1) for number in range(12)}}
-    assert new_cluster.differing(result, [])[9:] == ["db7: 1 document not in the new cluster", "and 2 databases more"]
+@pytest.mark.parametrize(
+    ("old", "new", "members", "expected"),
+    [
+        (info("a"), info(), HEALTHY, set()),
+        (DOWN, info(), HEALTHY, {"old-cluster-unreachable"}),
+        (info("a"), DOWN, HEALTHY, {"new-cluster-unreachable"}),
+        (info("a"), info(), DOWN, {"cluster-unchecked"}),
+        (info(instance="x"), info(databases={}), HEALTHY, {"databases-none", "replicator-none"}),
+        (info("a", replications=["mine"], settings=None), info(), HEALTHY, {"replications-own", "settings-unchecked"}),
+        (info("keys", "stats", product="cloudant"), info(), HEALTHY, {"security-cloudant", "databases-left"}),
+        (
+            info("a", version="1.7.1", local=None),
+            info(),
+            DOWN,
+            {"local-documents-unlisted", "query-engine-differs", "settings-differ"},
+        ),
+        (info("a", instance=None), info("a", instance=None), HEALTHY, {"cluster-same", "documents-there"}),
+    ],
+)
+def test_findings(old, new, members, expected):
+    assert {one["id"] for one in findings.preflight(scene(old, new), old, new, [members, HEALTHY])} == expected
 
 
-def test_one_that_could_not_be_compared_is_no_proof_and_takes_none_from_the_others() -> None:
-    silent = {"failed": True, "msg": "Nobody answers. Expected: a node. What to do: start it.", "reason": "unreachable"}
-    result = {"databases": {"a": compared(), "b": silent}}
-    assert new_cluster.lacking(result) == [] and new_cluster.same(result, []) == {"a": [10, 10]}
-    fingerprint = new_cluster.fingerprint({}, result, [])
-    assert fingerprint["before"]["databases"] == 1 and fingerprint["differences"] == ["b: Nobody answers"]
+@pytest.mark.parametrize(("name", "in_use"), [("moving", []), ("finishing", ["a"]), ("moved", ["a"])])
+def test_released_state_files(name, in_use):
+    stored = {"cluster": "u", "compared": {"a": [1, 1]}, "state": name}
+    found = scene(info("a", "b"), info("a"), stored)
+    assert (found["pending"], found["in_use"], found["occupied"], found["moved"]) == (["a", "b"], in_use, [], False)
+    assert scene(info("a"), info("a", uuid="other"), stored)["occupied"] == ["a"]
+    assert deprecated.note(found, stored["compared"], name) == stored
 
 
-def test_the_report_gets_the_numbers_of_all_databases() -> None:
-    result = {"databases": {"b": compared(missing=1, revisions=2), "c": compared(extra=1, documents=5)}}
-    assert new_cluster.lacking(result) == ["b"]
-    assert new_cluster.same(result, []) == {}
-    assert new_cluster.same(result, ["documents-there"]) == {"c": [5, 5]}
-    fingerprint = new_cluster.fingerprint({"a": [1, 1]}, result, ["documents-there"])
-    assert fingerprint["before"] == {"databases": 3, "documents": 16}
-    assert fingerprint["after"] == {"databases": 3, "documents": 13}
-    assert fingerprint["level"] == "documents" and len(fingerprint["differences"]) == 1
+def test_a_newer_state_file_is_refused():
+    with pytest.raises(FleetError, match="newer version"):
+        state.load({"format": 3})
 
 
-def test_database_without_a_comparison_makes_the_final_one_partial():
-    assert new_cluster.final_comparison({"a": [2, 2]}, ["a"])["skipped"] == []
-    skipped = new_cluster.final_comparison({"a": [2, 2]}, ["a", "b"])["skipped"]
-    assert skipped == ["database b, created after the last comparison"]
+def test_only_finished_batches_survive_the_old_cluster():
+    stored = state.finished(scene(info("a", "b"), info(), patterns=["a"]))
+    assert [scene(DOWN, info("a"), stored, [pattern])["moved"] for pattern in ("a", "b", "*")] == [True, False, False]
+    assert not scene(info(), info("a", replications=["dbfleet http://old a a"]), stored, ["a"])["moved"]
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected", "acceptable"), [("unreachable", "partly", True), ("not-found", "differs", False)]
+)
+def test_a_failed_comparison_follows_the_verdict_rule(reason, expected, acceptable):
+    old, new = info("a", "never-started"), info()
+    assessed = results.assess(scene(old, new), {"databases": {"a": {**DOWN, "reason": reason}}}, [])
+    verdict = results.verdict(assessed, old, new, [])
+    assert (
+        coverage(verdict["record"]) == expected
+        and verdict["objection"]
+        and "never-started" in verdict["record"]["skipped"][-1]
+    )
+    assert (results.verdict(assessed, old, new, ["verification-partial"])["objection"] == "") is acceptable
+
+
+def test_disk_space():
+    old, new = info("a"), info()
+    output = "Filesystem 1024-blocks Used Available Capacity Mounted on\r\n/dev/a b 99999 1 {} 5% /x\r\n"
+    measured = [{"item": f"n{size}", "stdout": output.format(size << 10)} for size in (44, 45, 99)] + [
+        {"item": "closed", "unreachable": True}
+    ]
+    short, unknown = disk.disk_findings(measured, scene(old, new), old, new)
+    assert (
+        "45 MiB" in short["message"]
+        and short["message"].endswith("but n44 has 44 MiB free")
+        and "closed" in unknown["message"]
+    )
+    assert [disk.data_directory(given, new) for given in ("", "/srv")] == ["/opt/couchdb/data", "/srv"]
+
+
+def test_deprecated_functions():
+    kept = deprecated.without({"a": [1, 1], "b": [2, 2]}, {"databases": {"a": {"changed": True}}})
+    record = deprecated.final_comparison(kept, ["a", "b"])
+    assert (record["before"], record["skipped"]) == ({"databases": 1, "documents": 2}, ["database a"])

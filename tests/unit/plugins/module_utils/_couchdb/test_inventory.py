@@ -8,9 +8,12 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import database_api, transport
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.holdings import read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import database_api, inventory, transport
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.couch import Couch
+
+
+def read(client):
+    return inventory.read({"details": ["*"], "since": {}}, lambda _params: client)
 
 
 @pytest.mark.parametrize(
@@ -18,6 +21,9 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchd
     [
         ("1.6.1", 4294967296, {}),
         ("2.1.0", 4294967296, {}),
+        ("1.7.1", 1000, {"max_document_size": "1000"}),
+        ("2.1.0", 1000, {"max_document_size": "1000"}),
+        ("2.3.1", 1000, {"max_document_size": "1000"}),
         ("3.3.3", 8000000, {}),
         ("3.5.0", 8000000, {"max_document_size": "infinity"}),
         ("3.5.0", 64000000, {"max_document_size": "64000000"}),
@@ -34,6 +40,8 @@ def test_every_release_tells_what_it_holds(monkeypatch, version, limit, settings
     assert found["databases"] == {"metrics/east": 2, "empty": 0, "_replicator": 2}
     assert (found["product"], found["version"], found["uuid"]) == ("couchdb", version, None)
     assert found["replications"] == ["to the office"] and found["max_document_size"] == limit
+    mark = found["details"]["empty"]["mark"]
+    assert (mark["local"] is None, "_purged_infos_limit" in mark["properties"]) == (version < "2", version >= "2.3")
 
 
 def test_a_server_without_replications_has_none():

@@ -1,0 +1,111 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+cluster-same:
+  severity: error
+  meaning: Both groups lead to the same cluster.
+  action: List the new nodes in `cloudant_new`.
+database-deleted:
+  severity: warning
+  meaning: A database was deleted in the old cluster after its copy began.
+  action: Delete it in the new cluster too.
+databases-left:
+  severity: info
+  meaning: Internal databases of Cloudant Local are skipped.
+  action: If they are yours, select them by their exact names.
+databases-none:
+  severity: error
+  meaning: No database matches the patterns.
+  action: Check `cloudant_to_new_cluster_databases` and the user's rights.
+document-conflicts:
+  severity: blocker
+  meaning: The comparison found new conflicts, which can hide migrated revisions.
+  action: Resolve them in the new cluster.
+document-size:
+  severity: warning
+  meaning: The new cluster has a lower document size limit.
+  action: Raise `[couchdb] max_document_size`.
+documents-there:
+  severity: blocker
+  meaning: The new cluster has documents or revisions of its own.
+  action: Delete those databases there, or accept the merge.
+local-documents-differ:
+  severity: blocker
+  meaning: The comparison found missing or different `_local` documents.
+  action: Align them.
+local-documents-unlisted:
+  severity: warning
+  meaning: The old cluster cannot list `_local` documents.
+  action: Copy those that applications need by id.
+new-cluster-disk:
+  severity: blocker
+  meaning: A new node has less than twice its share of the data free.
+  action: Add disk space, or migrate fewer databases.
+new-cluster-disk-unchecked:
+  severity: warning
+  meaning: The free space of a new node could not be measured.
+  action: Check it by hand, or allow a login and set `cloudant_new_data_dir`.
+new-cluster-unreachable:
+  severity: error
+  meaning: The new cluster cannot be queried.
+  action: Check host, port, user and password.
+old-cluster-unreachable:
+  severity: [error, warning]
+  meaning: The old cluster cannot be queried. This is a warning once the batch has finished.
+  action: Check host, port, user and password.
+partitioning-differs:
+  severity: error
+  meaning: A database is partitioned in only one cluster.
+  action: Delete it in the new cluster, which must run CouchDB 3.
+password-hashes:
+  severity: blocker
+  meaning: The new cluster cannot check some users' passwords.
+  action: Change its version or iteration limits, or accept and reset the passwords.
+properties-differ:
+  severity: blocker
+  meaning: The comparison found different revision or purge limits.
+  action: Set the same limits on both sides.
+query-engine-differs:
+  severity: warning
+  meaning: The JavaScript engine changes.
+  action: Test design functions other than views.
+replications-own:
+  severity: info
+  meaning: Your own replications stay in the old cluster.
+  action: Move them after the switch.
+replicator-none:
+  severity: error
+  meaning: The new cluster has no `_replicator` database.
+  action: Finish its setup.
+security-cloudant:
+  severity: blocker
+  meaning: CouchDB ignores Cloudant's permissions, which can make a database public.
+  action: Add `members` and `admins` to `_security`, then accept.
+security-differs:
+  severity: blocker
+  meaning: The comparison found different security objects.
+  action: Align them, for example with `couchdb_security`.
+settings-differ:
+  severity: warning
+  meaning: Settings that applications notice differ.
+  action: Set those that you need in the new cluster.
+settings-unchecked:
+  severity: warning
+  meaning: A cluster does not expose its configuration.
+  action: Compare the settings by hand.
+source-changed:
+  severity: warning
+  meaning: A verified database changed in the old cluster, and is compared again.
+  action: After the switch, find what still writes there.
+target-changed:
+  severity: blocker
+  meaning: A finished database was deleted, recreated or purged in the new cluster.
+  action: Leave it out, or accept to copy it again.
+users-security:
+  severity: blocker
+  meaning: The security object of `_users` differs and is locked.
+  action: Set `[couchdb] users_db_security_editable = true` on the new nodes.
+views-differ:
+  severity: blocker
+  meaning: The comparison found an index that fails or returns other results.
+  action: Enable its query server, or fix the design document in the old cluster.
