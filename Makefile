@@ -10,11 +10,11 @@ export PYTHONDONTWRITEBYTECODE := 1
 # What "make test" runs, in this order. "b:a": without a passed, b is not tried. "b+c": side by side.
 PHASES ?= lint+docs-lint+package+lab units+sanity+engine:lab molecule:lab+smoke:lab
 # What "make test-all" adds.
-EXTRA_PHASES := units-extra+sanity-extra sample-extra:lab
+EXTRA_PHASES := units-extra+sanity-extra+engine-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units engine sanity package lab molecule sample faults real bench demo format clean
 .PHONY: check dev units-fast docs record-release
-.PHONY: test-all test-extra units-extra sanity-extra smoke sample-extra
+.PHONY: test-all test-extra engine-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-15s %s\n", $$1, $$2 }'
@@ -58,6 +58,10 @@ units-extra: ## unit tests on the Pythons in between
 engine: ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
 	@$(LAB) setup
 	@$(PYTHON) tests/tools/engine.py
+
+engine-extra: ## the engine tests marked extra
+	@$(LAB) setup
+	@TESTS="tests/engine -m extra" $(PYTHON) tests/tools/engine.py
 
 sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.21")
 	@$(PYTHON) tests/tools/sanity.py

@@ -25,7 +25,7 @@ def engine() -> bool:
         **units.scratch(),
         "PYTHONPATH": os.pathsep.join(map(str, roots)),
     }
-    tests = common.chosen("TESTS", ["tests/engine"])
+    tests = common.chosen("TESTS", ["tests/engine", "-m", "not extra"])
     common.run(tools / "python", "-m", "pytest", "-q", "--durations=10", *tests, cwd=collection, env=environment)
     return True
 

@@ -44,7 +44,7 @@ def test_a_copy_is_equal_until_one_leaf_differs(nodes: list[Server], monkeypatch
     assert found["documents"] == {"source": 303, "target": 303}
     replicate(member, SOURCE, [{"_id": "conflict", "_rev": "1-c"}, {"_id": "new", "_rev": "1-a"}])
     found = compare(member)
-    assert found["differences"] == {"missing": 1, "extra": 0, "newer": 0, "revisions": 1, "moving": 0}
+    assert found["differences"] == {"missing": 1, "extra": 0, "newer": 0, "revisions": 1, "moving": 0, "conflicts": 0}
     assert sorted(first["id"] for first in found["first"]) == ["conflict", "new"]
     assert PASSWORD not in str(found)
 
@@ -56,7 +56,12 @@ def test_local_documents_are_listed_without_those_of_the_cluster(nodes: list[Ser
     member.put("/db/doc", {})
     member.post("/db/_sync_shards")
     wait_until("a shard has a checkpoint", lambda: "shard-sync" in str(member.get("/db/_local_docs")))
-    assert compare(member, database="db", target_database="db")["local"] == {"missing": 0, "first": []}
+    assert compare(member, database="db", target_database="db")["local"] == {
+        "missing": 0,
+        "first": [],
+        "different": [],
+        "extra": [],
+    }
     member.put("/other?q=2&n=3")
     found = compare(member, database="db", target_database="other")
-    assert found["local"] == {"missing": 1, "first": ["_local/settings"]}
+    assert found["local"] == {"missing": 1, "first": ["_local/settings"], "different": [], "extra": []}

@@ -122,6 +122,7 @@ def test_batches_and_late_writes(old, new, migration):
     assert migration.run("finish", "billing", "target-changed").status == "done"
 
 
+@pytest.mark.extra
 def test_views_that_differ_on_another_server_are_named(new, start_couchdb, monkeypatch):
     """The time zone makes the same JavaScript behave differently. The server has a copied uuid, and a password that responses contain."""
     monkeypatch.setenv("TZ", "Asia/Kathmandu")
@@ -173,12 +174,13 @@ def test_changes_to_the_old_cluster_between_runs(old, new, migration):
     purge(new, "p0:0")
     migration.call("security", database="shop")
     migration.sides["source"]["host"] = "localhost"
-    assert migration.run("finish", "shop", "documents-there").status == "done"
+    assert migration.run("finish", "shop").status == "done"
     assert jobs(new) == [] and new.get("/shop/_local/late")["a"] == 1
     secret = base64.b64encode(f"{old.user}:{old.password}".encode()).decode()
     assert secret not in json.dumps(migration.stored) and old.password not in json.dumps(migration.stored)
 
 
+@pytest.mark.extra
 def test_a_purged_late_write_is_not_client_activity(old, migration):
     migration.run("compare", "shop")
     old.put("/shop/late", {})
@@ -187,6 +189,7 @@ def test_a_purged_late_write_is_not_client_activity(old, migration):
     assert "(late)" in migration.run("finish", "shop").objection
 
 
+@pytest.mark.extra
 def test_changes_to_the_new_cluster_between_runs(old, new, migration):
     old.put("/shop/_local/a", {"by": "old"})
     migration.run("compare", "shop")
@@ -200,6 +203,7 @@ def test_changes_to_the_new_cluster_between_runs(old, new, migration):
     assert new.get("/shop/p0:0") and new.get("/shop/_local/a")["by"] == "new"
 
 
+@pytest.mark.extra
 def test_a_recreated_database_is_not_taken_for_verified(old, new, migration):
     migration.run("compare", "shop")
     new.delete("/shop")
@@ -224,6 +228,7 @@ def test_changes_during_the_run_prevent_the_verdict(old, migration):
     )
 
 
+@pytest.mark.extra
 def test_applications_write_while_the_migration_finishes(old, new, migration):
     old.put("/shop/_design/app", {"views": {"v": {"map": "function (d) { emit(d.n, 1) }", "reduce": "_sum"}}})
     migration.run("compare", "shop")
@@ -244,6 +249,7 @@ def test_applications_write_while_the_migration_finishes(old, new, migration):
     assert (run.status, run.scene["pending"]) == ("done", ["shop"]), run.objection
 
 
+@pytest.mark.extra
 def test_users_keep_their_access(old, new, migration):
     for server in (old, new):
         wait_until("the server has written _design/_auth", lambda one=server: one.get("/_users")["doc_count"])
@@ -309,6 +315,7 @@ def test_validation_by_user_does_not_stop_later_copies(old, new, migration, monk
     assert new.get("/shop/_design/rules?conflicts=true") == old.get("/shop/_design/rules")
 
 
+@pytest.mark.extra
 def test_rejected_documents_are_named_and_arrive_later(old, new, migration):
     old.put("/shop/large", {"text": "x" * 5000})
     new.put(CONFIG + "couchdb/max_document_size", "4000")
@@ -322,6 +329,7 @@ def test_rejected_documents_are_named_and_arrive_later(old, new, migration):
     assert migration.call("replication", database="shop", state="completed")["doc_write_failures"] == 0
 
 
+@pytest.mark.extra
 def test_ids_too_long_for_a_url(old, new, migration, monkeypatch):
     monkeypatch.setattr(replication, "STALLED", 0.5)
     old.put(CONFIG + "attachments/compression_level", "0")
@@ -343,6 +351,7 @@ def test_a_released_state_file(old, new, migration):
     assert new.get("/shop/_revs_limit") == 5000
 
 
+@pytest.mark.extra
 def test_into_a_cluster(new, nodes):
     create(new, "shop", "q=2", count=50)
     new.put(

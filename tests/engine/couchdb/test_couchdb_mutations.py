@@ -98,7 +98,7 @@ def replace(server, database, before, after):
             server.put(f"/{database}/{path}", value)
 
 
-@pytest.mark.parametrize("database", ["shop", "_users"])
+@pytest.mark.parametrize("database", [pytest.param("shop", marks=pytest.mark.extra), "_users"])
 @pytest.mark.parametrize("seed", range(int(os.environ.get("DBFLEET_SEEDS", "1"))))
 def test_every_mutation_is_found(old, new, database, seed):
     rng = random.Random(seed)

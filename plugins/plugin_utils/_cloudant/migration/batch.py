@@ -50,6 +50,7 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
     modified = {
         name: sorted(found) for name in databases if (found := changes(entries[name], "source", old["details"][name]))
     }
+    entries |= {name: {**entries[name], "written": True} for name, found in modified.items() if "seq" in found}
     pending = [
         name
         for name in databases

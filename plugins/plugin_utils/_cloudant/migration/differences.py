@@ -44,8 +44,7 @@ SHOWN_ID = 80
 class Assessment:
     """problems holds sentences by the finding id that accepts them; notes holds facts that are not losses.
 
-    entry is the database's earlier state, plus "written" if source documents changed since.
-    With in_use, what changed only in the new cluster since then is client activity.
+    entry is the database's earlier state. With in_use, what changed only in the new cluster since then is client activity.
     """
 
     def __init__(self, name: str, result: Facts | None, entry: Facts, in_use: bool, merged: bool) -> None:
@@ -82,7 +81,7 @@ class Assessment:
                 )
             if recent:
                 # A late write to the old cluster also causes a recent conflict, or a recent extra if it is purged after its copy.
-                by_clients = not (purged if kind == "extra" else kind == "conflicts" and self._entry.get("written"))
+                by_clients = not (self._entry.get("written") and (kind == "conflicts" or (purged and kind == "extra")))
                 self._add(
                     id_,
                     f"{plural(recent, 'document')} {text} since the verification ({_ids(result['examples']['recent_' + kind])})",

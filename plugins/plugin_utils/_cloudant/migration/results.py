@@ -64,8 +64,7 @@ def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
     for name in batch["pending"]:
         entry, one = entries[name], result["databases"].get(name)
         merged = bool(entry.get("merged")) or OCCUPIED in accept
-        written = "marks" not in entry or "seq" in batch["modified"].get(name, ())
-        found = Assessment(name, one, {**entry, "written": written}, name in in_use, merged)
+        found = Assessment(name, one, entry, name in in_use, merged)
         if name in recopied:
             found.notes.append(
                 f"{name}: documents were missing in the new cluster, so it was replicated again from the start"
@@ -81,6 +80,7 @@ def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
                 "marks": one["marks"],
                 "engines": batch["engines"],
                 "since": since,
+                "written": False,
             }
         else:
             failed[name] = {**outcome, "problems": found.problems}

@@ -14,6 +14,7 @@ counts     documents in the old cluster, and how many of them the new one has; p
 marks      both sides at the last verification (Metadata.mark)
 engines    a hash of both servers' versions and query server settings at that time
 since      the target's sequence when it was last verified before the switch
+written    source documents may have been written since the last verification
 accepted   the differences and gaps that the user accepted, by finding id
 notes      facts that are not losses
 finished   the applications use the new cluster
@@ -40,7 +41,10 @@ def load(stored: Facts) -> dict[str, Any]:
             "cloudant_to_new_cluster.json was written by a newer version of the collection", remedy="use that version"
         )
     finished = stored.get("state") in ("finishing", "moved")
-    databases = {name: {"counts": counts, "finished": finished} for name, counts in stored.get("compared", {}).items()}
+    databases = {
+        name: {"counts": counts, "finished": finished, "written": True}
+        for name, counts in stored.get("compared", {}).items()
+    }
     return {"format": FORMAT, "cluster": stored.get("cluster"), "sources": [], "patterns": [], "databases": databases}
 
 
