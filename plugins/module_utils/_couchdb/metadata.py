@@ -84,6 +84,9 @@ class Metadata(object):
         self.local = local_hashes(client, database)
         # In CouchDB 1 this is when the file was last opened. Clusters report "0" until 3.3, and then the creation time.
         self._created = int(self.info.get("instance_start_time") or 0) if client.api() >= (3,) else 0
+        # Without the shard uuids that sequences have in 3.2, only the content shows that a database was recreated.
+        first = client.rows(url_path(database, "_all_docs") + "?limit=100") if client.api() < (3, 2) else ()
+        self._head = hashed(list(first))
 
     def mark(self):
         # type: () -> Dict[str, Any]
@@ -96,6 +99,7 @@ class Metadata(object):
             "documents": self.info["doc_count"] + self.info["doc_del_count"],
             "purges": sequence_number(self.info.get("purge_seq")),
             "created": self._created,
+            "head": self._head,
             "properties": self.properties,
             "security": hashed(effective_security(self.security)),
             "local": None if self.local is None else hashed(self.local),

@@ -28,6 +28,7 @@ NOT_LISTED = (EDITABLE, ENGINE, "couchdb/max_document_size", "couchdb/database_d
 """Settings that have their own finding, or that applications do not notice."""
 ASPECTS = {
     "seq": "documents",
+    "head": "documents",
     "purges": "purged documents",
     "created": "recreated",
     "security": "_security",

@@ -74,3 +74,10 @@ def test_a_job_between_two_states_is_none_yet():
     couch._scheduler = lambda names: transport.Answer(500, '{"error":"unknown_error","reason":"badarg"}')
     with pytest.raises(Exception, match="badarg"):
         couch.client().replication("job")
+
+
+def test_a_recreated_2_x_database_has_another_mark():
+    first, second = Couch("old", "2.3.1"), Couch("old", "2.3.1")
+    first.add("db").put("a", "1-a")
+    second.add("db").put("b", "1-a")
+    assert read(first.client())["details"]["db"]["mark"] != read(second.client())["details"]["db"]["mark"]
