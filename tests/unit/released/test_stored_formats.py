@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap i
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
+AS_ROOT = pytest.mark.skipif(os.getuid() != 0, reason="the recorded digest of the backup includes its owner, root")
 pytestmark = pytest.mark.parametrize(
     "release", sorted(file.parent for file in RELEASED.glob("*/interface.txt")), ids=lambda path: path.name
 )
@@ -93,7 +94,7 @@ def test_the_state_directory_is_read(release, name, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("name", "state", "version", "config"),
     [
-        ("finished", "restored", swaps.OLD, "old"),
+        pytest.param("finished", "restored", swaps.OLD, "old", marks=AS_ROOT),
         ("interrupted", "restored", swaps.OLD, "old"),
         ("interrupted", "swapped", swaps.NEW, "new"),
     ],
