@@ -105,11 +105,6 @@ def fact(node: Facts, path: str) -> Any:
     return value
 
 
-def numbered(number: int, noun: str) -> str:
-    """Return a number with its noun."""
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
-
-
 def some(paths: Iterable[Any]) -> str:
     """Return the first of many, and how many more there are."""
     listed = [str(path) for path in paths]

@@ -255,8 +255,8 @@ def test_a_file_that_changes_while_it_is_copied_is_not_rehearsed_with(server):
 def works_on(server):
     """Start a process that looks like an influx_tsm at work on the data folder."""
     with open(server.program, "w") as target:
-        target.write("#!/bin/sh\nsleep 60\n")
-    found = subprocess.Popen([server.program, "-nobackup", server.path("data")])
+        target.write("#!/bin/sh\nread line\n")
+    found = subprocess.Popen([server.program, "-nobackup", server.path("data")], stdin=subprocess.PIPE)
     while not server.work().running():
         time.sleep(0.01)
     return found
