@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     FollowingAction,
     driven,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import with_alias
 
 
 class ActionModule(FollowingAction):
@@ -37,7 +38,8 @@ class ActionModule(FollowingAction):
             Display().display(f"{host}  {self.label}: {text}")
 
         patience = float(self._task.args.get("reconnect_timeout", 300))
-        return {**result, **Resumer(self._reset, say, driven, patience, time.monotonic, time.sleep).complete(call)}
+        result.update(Resumer(self._reset, say, driven, patience, time.monotonic, time.sleep).complete(call))
+        return with_alias(result, self._task)
 
 
 class Resumer(Connected):

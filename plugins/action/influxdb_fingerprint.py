@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import AskingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import SkippedAlias
 
 
-class ActionModule(AskingAction):
+class ActionModule(SkippedAlias, AskingAction):
     module = influxdb_fingerprint

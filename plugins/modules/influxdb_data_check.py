@@ -54,6 +54,11 @@ unserved:
   type: list
   elements: str
 skipped:
+  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
+  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
+  type: list
+  elements: str
+not_compared:
   description: What could not be queried within the server's limits.
   returned: success
   type: list

@@ -18,7 +18,7 @@ description:
     each measurement in each shard group. With O(baseline), counts exactly the same again and says what is missing.
   - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
-  - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
+  - RV(not_compared) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Shard groups that their retention policy has removed in the meantime are left out of the comparison and counted in RV(expired_buckets).
   - The module does not fail if it finds differences; it returns them, and the play decides.
   - Works with versions from 0.10 to 1.x, so that a fingerprint of one can be compared with that of another. Only reads.
@@ -36,11 +36,11 @@ options:
     description:
       - V(metadata) compares databases, policies, continuous queries, subscriptions, users and grants. Additions are allowed.
       - V(series) compares these and the number of series of each measurement. A measurement may lose as many series as its expired
-        shard groups held. If the baseline is more than a day older than such an expiry, the shortfall is listed in RV(skipped).
+        shard groups held. If the baseline is more than a day older than such an expiry, the shortfall is listed in RV(not_compared).
       - V(points) compares metadata and the number of values of each field of each measurement in each shard group. It reads every block of
         the data once. It implies V(series), as a lost series is lost values.
       - 0.11 to 0.13 name no fields of a database whose default policy holds no data. Its shard groups are then not counted, and
-        RV(skipped) lists the database.
+        RV(not_compared) lists the database.
       - With O(baseline), its level is used.
     type: str
     choices: [metadata, series, points]
@@ -50,7 +50,7 @@ options:
       - At the level V(points), also read every value and compare it, with its time and tags, by digest. Memory does not
         grow with the number of values. Unless O(until) is set, future times are included.
       - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
-        affected data is compared by count only and listed in RV(skipped), or in RV(notes) if it was less than ten minutes old.
+        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
       - RV(notes) also takes such data if it was to expire within a day, and recent results that a C(RESAMPLE) continuous query rewrote.
       - With O(baseline), values are compared if it was taken with this option.
     type: bool
@@ -59,7 +59,7 @@ options:
     description:
       - The most counts (V(points)) or series (V(series)) to record; V(0) is unlimited.
         There is one count for each field of a measurement in a shard group.
-      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(skipped).
+      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
       - With O(baseline), what it holds is counted again.
     type: int
     default: 0
@@ -204,6 +204,11 @@ expired_buckets:
   returned: success
   type: int
 skipped:
+  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
+  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
+  type: list
+  elements: str
+not_compared:
   description: What was not compared, or cannot be compared later, and why. Entries beyond 100 are summarized.
   returned: success
   type: list

@@ -20,7 +20,7 @@ description:
     sequence numbers.
   - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
-  - RV(skipped) lists whatever could not be compared. The comparison is complete only if that list is empty.
+  - RV(not_compared) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Values that are null are not counted, as the server cannot count rows. A lost row is a lost value of each column that it had.
   - Unmigrated data is reported as a loss. Any other query error fails the module.
   - The module does not fail where it finds differences; it returns them, and the play decides.
@@ -56,7 +56,7 @@ options:
       - At the level V(points), also read every value and compare it, with its time and sequence number, by digest. Memory does not
         grow with the number of values. Unless O(until) is set, future times are included.
       - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
-        affected data is compared by count only and listed in RV(skipped), or in RV(notes) if it was less than ten minutes old.
+        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
       - With O(baseline), values are compared if it was taken with this option.
     type: bool
     default: false
@@ -64,7 +64,7 @@ options:
     description:
       - The most counts to record; V(0) is unlimited.
         There is one count for each column of a series in a bucket.
-      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(skipped).
+      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
       - With O(baseline), what it holds is counted again.
     type: int
     default: 0
@@ -208,6 +208,11 @@ equal:
   returned: success
   type: bool
 skipped:
+  description: Deprecated alias of RV(not_compared). Ansible reserves this name.
+  returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
+  type: list
+  elements: str
+not_compared:
   description: What was not compared, or cannot be compared later, and why. Entries beyond 100 are summarized.
   returned: success
   type: list

@@ -136,7 +136,7 @@ def test_queries_stay_within_the_limits(server, small, change):
     server.config["coordinator"] = {"max-select-series": 7, "max-select-point": 50, "max-concurrent-queries": 1}
     server.config["http"] = {"max-row-limit": 3}
     server.restart()
-    assert change.check()["skipped"] == []
+    assert change.check()["not_compared"] == []
     change.restart()
     assert_same(change.verify())
 

@@ -102,5 +102,6 @@ class Check(job.Job):
 
     def end(self):
         # type: () -> Dict[str, Any]
-        result = {name: self.state[name] for name in ("damage", "unserved", "skipped", "baseline")}
+        result = {name: self.state[name] for name in ("damage", "unserved", "baseline")}
+        result["not_compared"] = self.state["skipped"]
         return dict(result, snapshot=placement.plan(self.dirs, self.backup_dir))

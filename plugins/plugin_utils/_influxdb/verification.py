@@ -68,7 +68,7 @@ def data_findings(check: Facts, obstacle: str) -> Findings:
             ACCEPT_PARTIAL,
             "blocker",
             "Even the smallest query exceeds a limit, so the verification would have to skip",
-            check["skipped"],
+            check["not_compared"],
             f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept",
         ),
     )

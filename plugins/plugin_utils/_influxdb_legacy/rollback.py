@@ -67,8 +67,8 @@ def _writes_since(source: str, since: Facts) -> Iterator[Finding]:
     elif since["fingerprint"]["totals"]["rows"]:
         rows = since["fingerprint"]["totals"]["rows"]
         found = f"A rollback to {source} loses {plural(rows, 'point')} written since the upgrade"
-    elif since.get("skipped"):
-        found = f"Not all points written since the upgrade were counted: {some(since['skipped'])}"
+    elif since.get("not_compared"):
+        found = f"Not all points written since the upgrade were counted: {some(since['not_compared'])}"
     else:
         return
     yield finding(

@@ -25,7 +25,7 @@ def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[s
         "before": totals,
         "after": result["fingerprint"]["totals"],
         "differences": result["differences"],
-        "skipped": result.get("skipped", []),
+        "skipped": result.get("not_compared", []),
         "notes": [*result.get("notes", []), *(f"{one} is new" for one in result["additions"])],
     }
     if result["difference_count"]:

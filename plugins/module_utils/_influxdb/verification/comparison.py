@@ -96,7 +96,7 @@ class Comparison(object):
             "differences": [to_native(one) for one in self.differences[:most]],
             "difference_count": len(self.differences),
             "additions": [to_native(one) for one in self.additions],
-            "skipped": _listed(self.skipped),
+            "not_compared": _listed(self.skipped),
             "notes": _listed(self.notes),
             "expired_values": self.expired_values,
             "verified_values": self.verified_values,

@@ -347,7 +347,7 @@ def test_every_value_is_verified_after_migration_whatever_the_page_size(start, m
     server.write(u"test", u"cpu", [(START + 5, {u"value": 7})])
     monkeypatch.setattr(fingerprint_values, "PAGE", 4)
     result = server.compare(before)
-    assert (result["differences"], result["skipped"], result["verified_values"]) == ([], [], before["totals"]["values"])
+    assert (result["differences"], result["not_compared"], result["verified_values"]) == ([], [], before["totals"]["values"])
 
 
 @pytest.mark.parametrize("moment", [START, 4 * 10**15])
@@ -362,7 +362,7 @@ def test_a_changed_value_is_a_difference(start, moment):
 
 def test_a_budget_that_is_reached_is_listed(start):
     server = start("0.7.3")
-    [skipped] = server.compare(server.fingerprint(row_budget=3)["fingerprint"])["skipped"]
+    [skipped] = server.compare(server.fingerprint(row_budget=3)["fingerprint"])["not_compared"]
     assert "row_budget" in skipped
 
 
@@ -375,4 +375,4 @@ def test_data_may_vanish_once_its_shard_space_expires_it(start, days, expected):
     before = server.fingerprint(values=True)["fingerprint"]
     server.client.query("empty", "drop series a")
     result = server.compare(before, clock=lambda: (START + days * day) // SECOND)
-    assert (result["difference_count"], len(result["skipped"]), result["expired_values"]) == expected
+    assert (result["difference_count"], len(result["not_compared"]), result["expired_values"]) == expected

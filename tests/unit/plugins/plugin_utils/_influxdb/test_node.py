@@ -487,7 +487,11 @@ def test_a_downtime_that_nobody_measured_is_called_so(seconds: float | None, tol
         ("points", {"verified_values": 9}, "all 9 values in 1 database are there and unchanged"),
         ("points", {"verified_values": 7}, "all 9 values in 1 database are there, 2 of them compared by count only"),
         ("points", {"expired_values": 4}, "all 5 values in 1 database are there, compared by count only"),
-        ("points", {"skipped": ["x"]}, "only part of the data in 1 database was compared, and shows no difference"),
+        (
+            "points",
+            {"not_compared": ["x"]},
+            "only part of the data in 1 database was compared, and shows no difference",
+        ),
         ("points", {"difference_count": 1}, "1 difference"),
         ("series", {}, "none of 3 series in 1 database is missing; no values were compared"),
         (
@@ -501,7 +505,7 @@ def test_the_comparison_says_how_much_was_compared(level: str, changes: dict[str
     before = {"level": level, "totals": {"values": 9, "series": 3, "databases": 1}}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": [], **changes}
     record = influxdb_summaries.compared(before, result)
-    assert (record["sentence"], record["skipped"]) == (sentence, changes.get("skipped", []))
+    assert (record["sentence"], record["skipped"]) == (sentence, changes.get("not_compared", []))
     assert record["method"] == ("query" if changes.get("verified_values") else "counts")
     assert len(record["differences"]) == result["difference_count"]
 

@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ob
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import verification
 
 LINKED = {"mode": "link", "fits": True, "path": "/state", "copied_bytes": 2048, "free_bytes": 1024}
-HEALTHY = {"damage": [], "unserved": [], "skipped": [], "snapshot": LINKED}
+HEALTHY = {"damage": [], "unserved": [], "not_compared": [], "snapshot": LINKED}
 SAME = {
     "before": {"values": 2},
     "after": {"values": 2},
@@ -29,7 +29,7 @@ CHANGE = {"id": "influxdb-1.3.9-1.4.3", "since": 0, "source": "1.3.9", "target":
         ({}, {}, "auto", []),
         ({}, {"damage": ["1.tsm"]}, "auto", [("data-damaged", "blocker", "1.tsm")]),
         ({}, {"unserved": ["Shard 1"]}, "auto", [("data-unserved", "warning", "Shard 1")]),
-        ({}, {"skipped": ["x"] * 7}, "auto", [("verification-partial", "blocker", "and 2 more")]),
+        ({}, {"not_compared": ["x"] * 7}, "auto", [("verification-partial", "blocker", "and 2 more")]),
         ({}, {"snapshot": {**LINKED, "mode": "copy"}}, "auto", [("snapshot-copy", "warning", "2.00 KB go to /state")]),
         ({}, {"snapshot": {**LINKED, "fits": False}}, "auto", [("snapshot-none", "warning", "1.00 KB are free")]),
         ({"shards": {"b1": ["1"]}}, {}, "auto", [("snapshot-none", "warning", "b1")]),

@@ -767,7 +767,7 @@ def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
     ("since", "told"),
     [
         (counted(1234567), "loses 1234567 points"),
-        ({**counted(0), "skipped": ["2 of 3 buckets"]}, "2 of 3 buckets"),
+        ({**counted(0), "not_compared": ["2 of 3 buckets"]}, "2 of 3 buckets"),
         (REFUSED, "could not be counted"),
         ({"skipped": True}, "could not be counted"),
     ],

@@ -478,24 +478,24 @@ def test_databases_whose_fields_0_12_hides_are_not_covered():
         },
         "0.12.2",
     )
-    assert fingerprint(transport)["skipped"] == ['Database "m": this version lists none of its fields']
+    assert fingerprint(transport)["not_compared"] == ['Database "m": this version lists none of its fields']
     totals = fingerprint(transport)["fingerprint"]["totals"]
     assert (totals["covered"], totals["buckets"]) == (0, 1)
     transport.headers["X-Influxdb-Version"] = "0.10.3"  # hides nothing, so the database is empty
-    assert fingerprint(transport)["skipped"] == []
+    assert fingerprint(transport)["not_compared"] == []
 
 
 def test_a_stored_baseline_without_skipped_shows_its_gap():
     baseline = fingerprint(recorded(RECORDING), row_budget=5)["fingerprint"]
     del baseline["skipped"], baseline["all_times"]
     result = fingerprint(recorded(RECORDING), baseline=baseline)
-    assert (result["equal"], result["skipped"]) == (True, ["4 of 6 shard groups: not in the baseline"])
+    assert (result["equal"], result["not_compared"]) == (True, ["4 of 6 shard groups: not in the baseline"])
 
 
 def test_a_large_database_does_not_hide_the_following_ones():
     result = fingerprint(recorded(RECORDING), level="series", row_budget=2)
     assert sorted(result["fingerprint"]["series"]) == ["empty", ODD]
-    assert result["skipped"] == ['Database "metrics": its series exceed row_budget']
+    assert result["not_compared"] == ['Database "metrics": its series exceed row_budget']
 
 
 def test_a_negative_budget_is_refused():

@@ -90,7 +90,7 @@ class Server(object):
 
 
 def summary(result):
-    return result["difference_count"], len(result["skipped"]), len(result["notes"]), result["verified_values"]
+    return result["difference_count"], len(result["not_compared"]), len(result["notes"]), result["verified_values"]
 
 
 @pytest.mark.parametrize("late", [0, 300])
@@ -159,8 +159,8 @@ def test_a_continuous_query_may_rewrite_its_recent_results(target, second, equal
 
 
 def test_what_an_old_version_cannot_return_is_skipped():
-    assert len(Server(version="0.10.3", refusal="can not use field in GROUP BY clause: v").run()["skipped"]) == 2
-    [skipped] = Server(version="0.11.1", names=["m", "disk io"]).run()["skipped"]
+    assert len(Server(version="0.10.3", refusal="can not use field in GROUP BY clause: v").run()["not_compared"]) == 2
+    [skipped] = Server(version="0.11.1", names=["m", "disk io"]).run()["not_compared"]
     assert "disk io" in skipped
 
 
