@@ -25,11 +25,11 @@ def detect(names, service, processes, state_dir, run):
     # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], str, Callable[..., Any]) -> Dict[str, Any]
     """Return node_info's package fields for an archive install, or {}. names has the keys package and program."""
     program = names["program"]
-    if program not in tar_file.TOOLS or not service["exists"]:
+    if program not in tar_file.TOOLS:
         return {}
     candidates = (service["exec"] or "").split()
     candidates += [path for one in processes if one["service"] for path in (one["args"][0], one["exe"])]
-    # Nothing else names the binary of a stopped service that a script starts.
+    # Recovery and rollback need the staged record if a script starts the stopped service, or if the service has a custom name.
     candidates += [one.get("binary", "") for one in staged(os.path.join(state_dir, "stage"))]
     binary = next((path for path in candidates if os.path.isabs(path) and os.path.basename(path) == program and architecture(path)), "")
     found = fields(binary, run) if binary and not _is_packaged(binary, run) else {}

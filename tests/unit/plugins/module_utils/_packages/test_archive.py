@@ -83,7 +83,7 @@ class Host(object):
 
     def detect(self, command, processes=(), package="influxdb-data", runner=run):
         names = {"package": package, "program": "influxd"}
-        return installation.detect(names, {"exists": True, "exec": command}, processes, self.state, runner)
+        return installation.detect(names, {"exists": bool(command), "exec": command}, processes, self.state, runner)
 
 
 @pytest.fixture(name="host")
@@ -182,7 +182,7 @@ def test_the_binary_is_found_by_unit_process_or_staged_record(tmpdir, host):
     assert host.detect(str(wrapper), [process])["binary"] == host.binary
     assert host.detect(str(wrapper), [dict(process, service=False)]) == {}
     host.stage_rollback()
-    assert host.detect(str(wrapper))["binary"] == host.binary
+    assert host.detect(str(wrapper))["binary"] == host.detect(None)["binary"] == host.binary
 
 
 def test_other_products_and_packaged_files_are_left_alone(host):
