@@ -65,7 +65,8 @@ class SecuritySync(object):
         own = {shard: self._own.node_local("GET", self._node, [shard, "_security"]) for shard, _nodes in ranges}
         objects = [self._clients[name].security(database) for name in sorted(peers)]
         if any(one != objects[0] for one in objects):
-            return True
+            # A peer can be the outlier: in a mixed cluster, each node gives a new database its own default_security.
+            return any(2 * (objects.count(one) + 1) <= len(objects) + 1 for one in own.values())
         stale = [shard for shard in own if own[shard] != objects[0]]
         for shard in stale:
             self._updated.add(database)

@@ -152,6 +152,8 @@ def test_peers_that_disagree_are_reported_and_not_copied(nodes):
     result = call_cluster(cloudant_security_sync, nodes, wait=0)
     assert not result["changed"]
     assert [one["message"] for one in result["differences"]] == ["the replicas of shop disagree"]
+    nodes[1].put(shard_path(nodes[1], "shop") + "/_security", {"members": {"names": [nodes[0].name]}})
+    assert call_cluster(cloudant_security_sync, nodes, wait=0)["differences"] == []
 
 
 def test_gates_pass_while_databases_are_created_and_deleted(nodes, baseline):
