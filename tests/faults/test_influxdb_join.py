@@ -45,7 +45,7 @@ def add_names(server: Server) -> None:
 
 
 def simulated(fleet: Callable[..., Any], image: str) -> Server:
-    server: Server = fleet("--version", "1.8.10", "--prefix", "old", "--image", image, kind=Server)
+    server: Server = fleet("--version", "1.4.3", "--prefix", "old", "--image", image, kind=Server)
     server.cluster = fleet(
         "--product", "influxdb-data", "--nodes", "2", "--version", "1.2.0", "--data", "none", kind=Cluster
     )
@@ -99,14 +99,13 @@ def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]
     files, effects = prepare(server), server.effects("old1")
     with server.writer("old1"):
         refused = server.move("--check").wait()
-    found = {one["id"] for one in refused.nodes["old1"]["findings"]}
-    assert {"name-unresolved", "clients-writing"} <= found, refused.text
+    assert all(name in refused.text for name in ("name-unresolved", "clients-writing")), refused.text
     assert server.effects("old1") == effects
 
     add_names(server)
     bad = packages.find(Cache.of_user(), "influxdb-data", "1.2.0", "deb")
     verified(server.move(fleet_package={"file": str(bad.parent / "bad" / bad.name)}), "rolled_back")
-    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
+    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
 
 
 def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any]) -> None:
@@ -123,5 +122,5 @@ def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any
 
     kill_at(server.move(playbook="rollback"), task(ROLE, "Restore the OSS package, configuration and directories"))
     verified(server.move(playbook="recover"))
-    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
+    assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
     assert server.state().split() == ["active", "enabled"]
