@@ -3,6 +3,7 @@
   dbfleet.upgrade.node_package:
     name: "{{ item.name }}"
     version: "{{ item.version }}"
+    arch: "{{ item.arch | default(omit) }}"
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ item.path | default(omit) }}"
     sha256: "{{ item.sha256 | default(omit) }}"
