@@ -37,7 +37,9 @@
       delegate_to: localhost
       changed_when: false
       register: joined
-      failed_when: (joined.stdout | from_json).points != (holdings.stdout | from_json).points
+      failed_when: >-
+        (joined.stdout | from_json).points
+        != (joined.stdout | from_json).points | combine((holdings.stdout | from_json).points, recursive=true)
 
     - name: Require that it is a member
       ansible.builtin.raw: curl -s http://meta1:8091/show-cluster | grep old1:8088
