@@ -13,7 +13,7 @@
     username: "{{ influxdb_to_enterprise_connection.username or omit }}"
     password: "{{ influxdb_to_enterprise_connection.password or omit }}"
     databases: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('databases') }}"
-    accept: "{{ fleet_accept }}"
+    accept: "{{ fleet_accept | dbfleet.upgrade.fleet('accepted_ids') }}"
     meta_dir: "{{ influxdb_to_enterprise_source.meta_dir }}"
     data_dir: "{{ influxdb_to_enterprise_source.data_dir }}"
     wal_dir: "{{ influxdb_to_enterprise_source.wal_dir }}"
