@@ -6,6 +6,7 @@ minor_changes:
   - fleet role - split a fleet over several jobs with ``fleet_slice``.
     Plans and reports are published as job artifacts, and the ``report`` playbook merges them.
 bugfixes:
+  - influxdb, influxdb_enterprise and cloudant_to_new_cluster roles - for a host without ``ansible_host``, query that host instead of the controller.
   - fleet role - a killed run no longer leaves the report of an earlier run in place.
   - influxdb_data_check, influxdb_fingerprint, influxdb_legacy_fingerprint - the result ``skipped`` made Ansible ignore ``failed_when``,
     and broke InfluxDB upgrades on ansible-core 2.21.

@@ -12,7 +12,7 @@
   tasks:
     - name: Query the metadata that the backup must contain
       dbfleet.upgrade.influxdb_info:
-        host: "{{ ansible_host | default(inventory_hostname) }}"
+        host: "{{ hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
         port: "{{ http_port | default(8086) }}"
         username: "{{ admin_user | default(omit) }}"
         password: "{{ admin_password | default(omit) }}"

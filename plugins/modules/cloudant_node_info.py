@@ -39,13 +39,13 @@ options:
 EXAMPLES = r"""
 - name: Read the version and health
   dbfleet.upgrade.cloudant_node_info:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     gather: [version, up]
   delegate_to: localhost
 
 - name: Read details as an administrator
   dbfleet.upgrade.cloudant_node_info:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     username: admin
     password: "{{ couchdb_admin_password }}"
     gather: [version, up, name, membership, maintenance, replication, databases]

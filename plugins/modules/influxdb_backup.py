@@ -79,7 +79,7 @@ seealso:
 EXAMPLES = r"""
 - name: Query the metadata that the backup must contain
   dbfleet.upgrade.influxdb_info:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     gather: [version, metadata, shards]
   delegate_to: localhost
   register: influxdb_seen

@@ -101,7 +101,7 @@ notes:
 EXAMPLES = r"""
 - name: Record the data before the upgrade
   dbfleet.upgrade.influxdb_fingerprint:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     username: admin
     password: "{{ influxdb_admin_password }}"
   delegate_to: localhost
@@ -109,7 +109,7 @@ EXAMPLES = r"""
 
 - name: Compare it after the upgrade
   dbfleet.upgrade.influxdb_fingerprint:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     username: admin
     password: "{{ influxdb_admin_password }}"
     baseline: "{{ influxdb_before.fingerprint }}"

@@ -36,7 +36,7 @@ options:
 EXAMPLES = r"""
 - name: Query the version
   dbfleet.upgrade.influxdb_info:
-    host: "{{ ansible_host }}"
+    host: "{{ inventory_hostname }}"
     gather: [version]
   delegate_to: localhost
 

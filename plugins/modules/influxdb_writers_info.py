@@ -48,7 +48,7 @@ EXAMPLES = r"""
 - name: List the writers of a server
   dbfleet.upgrade.influxdb_writers_info:
     data_nodes:
-      - host: "{{ ansible_host }}"
+      - host: "{{ inventory_hostname }}"
     username: admin
     password: "{{ influxdb_admin_password }}"
     seconds: 60

@@ -125,7 +125,8 @@ def _relayed(relay, host, port, timeout):
     with tempfile.TemporaryFile() as errors:
         with contextlib.closing(theirs):
             process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-relay["argv"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=errors, close_fds=True)
+                relay["argv"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=errors, close_fds=True
+            )
         status = _start(ours, program)
         if status == "0":
             ours.settimeout(timeout)

@@ -1,7 +1,7 @@
 ---
 # Module options of both clusters. They hold passwords, so they never become facts or loop items.
 cloudant_to_new_cluster_old:
-  host: "{{ cloudant_db_host or ansible_host | default(inventory_hostname) }}"
+  host: "{{ cloudant_db_host or hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
   port: "{{ cloudant_db_port }}"
   ssl: "{{ cloudant_db_ssl }}"
   validate_certs: "{{ cloudant_db_validate_certs }}"

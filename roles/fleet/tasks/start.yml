@@ -47,7 +47,8 @@
   ansible.builtin.set_fact:
     fleet_asked_hosts: "{{ __fleet_start.hosts }}"
     fleet_settings: "{{ __fleet_start.settings }}"
-    fleet_packages_read: "{{ __fleet_packages_read }}"
+    fleet_packages_read:
+      results: "{{ __fleet_packages_read.results }}"
     fleet_input_error: "{{ __fleet_start.error or __fleet_packages_read.results | rejectattr('source', 'defined')
       | map('dbfleet.upgrade.fleet', 'reason') | unique | join(' ') }}"
   run_once: true

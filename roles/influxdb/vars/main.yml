@@ -11,9 +11,9 @@ influxdb_restores: "{{ influxdb_rollback_data == 'snapshot' and hostvars['localh
 # The node whose data is checked and verified. The role influxdb_enterprise passes a data node instead.
 influxdb_subject: "{{ influxdb_node }}"
 
-# The address of the HTTP API, as seen from influxdb_api_delegate.
+# The address of the HTTP API, as seen from influxdb_api_delegate. In a delegated task, an unset ansible_host means the delegate.
 influxdb_api:
   host: "{{ influxdb_api_host or (influxdb_node.settings.http.host if influxdb_api_delegate == inventory_hostname
-    else ansible_host | default(inventory_hostname)) }}"
+    else hostvars[inventory_hostname].ansible_host | default(inventory_hostname)) }}"
   port: "{{ (influxdb_api_port | int) or influxdb_node.settings.http.port }}"
   ssl: "{{ influxdb_node.settings.http.https }}"

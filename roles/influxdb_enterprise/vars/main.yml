@@ -11,7 +11,7 @@ influxdb_enterprise_kinds:
     service: "{{ influxdb_enterprise_service or 'influxdb' }}"
 influxdb_enterprise_packaged_configs: [/etc/influxdb/influxdb-meta.conf, /etc/influxdb/influxdb.conf]
 
-influxdb_enterprise_address: "{{ influxdb_enterprise_host or ansible_host | default(inventory_hostname) }}"
+influxdb_enterprise_address: "{{ influxdb_enterprise_host or hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
 influxdb_enterprise_served_config: "{{ influxdb_enterprise_config_path or (influxdb_enterprise_inspection
   | dbfleet.upgrade.influxdb_enterprise('config_path')) }}"
 influxdb_enterprise_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
