@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 
@@ -60,6 +61,8 @@ def restamp(source, target, old, new):
     (tree / "DEBIAN" / "md5sums").unlink(missing_ok=True)
     for path in [tree / "DEBIAN" / "control", *tree.glob("usr/bin/*")]:
         path.write_bytes(path.read_bytes().replace(old.encode(), new.encode()))
+    for path in [*tree.glob("opt/couchdb/releases/*/couchdb.boot"), *tree.glob("opt/couchdb/lib/*/ebin/couch.app")]:
+        path.write_bytes(re.sub(f"(vsn.{{2,4}}){old}".encode(), rf"\g<1>{new}".encode(), path.read_bytes()))
     subprocess.run(["dpkg-deb", "--root-owner-group", "-Zzstd", "-z1", "-b", tree, target], check=True)
     shutil.rmtree(tree)
 
@@ -96,6 +99,16 @@ def test_strings_zstd_and_a_newer_minor_version(fleet, tmp_path):
     node = status(one)["influx1"]
     assert (route(node), node["rollback_to"], node["unfinished"]) == (["1.13.0"], "1.8.10", [])
     assert node["space"]["bytes"] > new.stat().st_size
+
+
+def test_couchdb_newer_than_the_table(fleet, tmp_path):
+    one = fleet("--product", "couchdb", "--nodes", "1")
+    restamp(packages("couchdb") / "couchdb_3.3.1_amd64.deb", tmp_path / "new.deb", "3.3.1", "3.6.0")
+    given = {"fleet_accept": "version-untested", "cloudant_db_ssl": "false", "cloudant_db_sync_limit": 600}
+    run = succeed(one, "dbfleet.upgrade.cloudant_db", fleet_package="new.deb", cloudant_db_balancers="[]", **given)
+    assert "predates couchdb 3.6.0" in run.text
+    node = status(one)["db1"]
+    assert (node["version"], node["health"], node["rollback_to"]) == ("3.6.0", "ok", "3.2.2")
 
 
 def test_status_of_healthy_stopped_and_unreachable_nodes(fleet):
