@@ -4,7 +4,7 @@
 
 """Measure how the collection's CPU time and memory grow with the size of a CouchDB migration, on loopback and tmpfs.
 
-python3 tests/bench/couchdb_migration.py [databases|documents]
+python3 tests/bench/couchdb_migration.py [databases|documents] [--preload]
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ import os
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
@@ -36,7 +37,7 @@ from couch_migration import Migration
 migration = Migration(*(types.SimpleNamespace(**server) for server in json.load(sys.stdin)))
 cpu, wall = time.process_time(), time.monotonic()
 for step, status in (("compare", "waiting"), ("finish", "done"), ("finish", "nothing")):
-    run = migration.run(step, "db*")
+    run = migration.run(step, "db*", "documents-there")
     assert run.status == status, (run.findings, run.objection)
 print(json.dumps([time.process_time() - cpu, time.monotonic() - wall, resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024]))
 """
@@ -53,14 +54,15 @@ def fill(server, databases, documents):
             server.post(f"/db{number}/_index", {"index": {"fields": ["n"]}})
 
 
-def measure(collections, databases, documents):
+def measure(collections, preload, databases, documents):
     with (
         tempfile.TemporaryDirectory(dir="/dev/shm") as first,
         tempfile.TemporaryDirectory(dir="/dev/shm") as second,
         loopback_couchdb.cluster(Path(first), 1, OLD, CONFIG) as (old,),
         loopback_couchdb.cluster(Path(second), 1, NEW, CONFIG) as (new,),
     ):
-        fill(old, databases, documents)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda server: fill(server, databases, documents), [old, new] if preload else [old]))
         output = subprocess.check_output(
             [venvs.environment("units", "3.11") / "bin" / "python", "-B", "-c", WORKER],
             input=json.dumps([{"port": one.port, "user": one.user, "password": one.password} for one in (old, new)]),
@@ -77,11 +79,13 @@ def measure(collections, databases, documents):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("dimension", nargs="?", choices=SIZES)
-    chosen = parser.parse_args().dimension
+    parser.add_argument("--preload", action="store_true", help="fill the target too, which saves the servers' transfer time")
+    arguments = parser.parse_args()
+    chosen = arguments.dimension
     collections = common.collections_path(common.copy_tree("couchdb-migration"))
     passed = True
     for dimension in [chosen] if chosen else SIZES:
-        (small, _memory), (large, memory) = (measure(collections, *size) for size in SIZES[dimension])
+        (small, _memory), (large, memory) = (measure(collections, arguments.preload, *size) for size in SIZES[dimension])
         print(f"ten times the {dimension}: {large / small:.1f} times the CPU", flush=True)
         passed &= large / small <= MAX_RATIO and memory < MAX_MEGABYTES
     return 0 if passed else 1
