@@ -144,7 +144,7 @@ options:
         type: int
         default: 5984
       ssl:
-        description: Whether it speaks HTTPS (port 6984, as a rule).
+        description: Whether the server uses HTTPS, usually on port 6984.
         type: bool
         default: false
       validate_certs:
@@ -170,7 +170,7 @@ options:
         type: int
         default: 30
       retries:
-        description: How often a request that only reads is repeated when the connection breaks or the answer may pass.
+        description: Retries of a read after a broken connection or a transient error.
         type: int
         default: 2
   target:
@@ -187,7 +187,7 @@ options:
   databases:
     description:
       - Names of several databases, which have the same names in O(target). RV(ignore:databases) then has what is returned for each.
-      - One that fails does not keep the others from being done. The task fails when they are, or after ten failures.
+      - A failed database does not stop the others. The task fails at the end, or after ten failures.
       - Where the module runs on the controller, it shows how many are done.
     type: list
     elements: str

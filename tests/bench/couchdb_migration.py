@@ -79,13 +79,17 @@ def measure(collections, preload, databases, documents):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("dimension", nargs="?", choices=SIZES)
-    parser.add_argument("--preload", action="store_true", help="fill the target too, which saves the servers' transfer time")
+    parser.add_argument(
+        "--preload", action="store_true", help="fill the target too, which saves the servers' transfer time"
+    )
     arguments = parser.parse_args()
     chosen = arguments.dimension
     collections = common.collections_path(common.copy_tree("couchdb-migration"))
     passed = True
     for dimension in [chosen] if chosen else SIZES:
-        (small, _memory), (large, memory) = (measure(collections, arguments.preload, *size) for size in SIZES[dimension])
+        (small, _memory), (large, memory) = (
+            measure(collections, arguments.preload, *size) for size in SIZES[dimension]
+        )
         print(f"ten times the {dimension}: {large / small:.1f} times the CPU", flush=True)
         passed &= large / small <= MAX_RATIO and memory < MAX_MEGABYTES
     return 0 if passed else 1

@@ -121,7 +121,8 @@ class Api(object):
 
         CouchDB puts each row on its own line. What remains must be valid JSON, which exposes a truncated response.
         """
-        frame, partial = [], []  # type: List[bytes], List[bytes]
+        frame = []  # type: List[bytes]
+        partial = []  # type: List[bytes]
         with self._parsing("GET {0}".format(path)):
             for chunk in self.chunks(path):
                 partial.append(chunk)

@@ -71,6 +71,9 @@ REMEDIES = (
     (("nxdomain", "conn_failed", "econnrefused", "db_not_found"), "check that the target reaches both servers at the given addresses"),
     (("too_large", "too_long"), "raise the size limits of the target"),
 )
+DELETE_ATTEMPTS = 10
+ALL_REPLICAS = 99
+"""A read quorum, which the server caps at the number of replicas."""
 STALLED = 10.0
 """Seconds without progress after which the source is searched for ids that the replicator cannot handle."""
 PAUSES = (0.3, 5.0)
@@ -288,9 +291,27 @@ class Replication(object):
         names = {document_name(url, *self._databases) for url in [self._source.url] + self._params["former_sources"]}
         found = [document for document in (self._target.document(REPLICATOR, name) for name in sorted(names)) if document]
         for document in () if check_mode else found:
-            self._target.remove(REPLICATOR, document)
+            self._delete(document["_id"])
         restored = self._restore_validation(check_mode)
         return dict(self._status({"doc_id": self._wanted["_id"], "state": "absent"}), changed=bool(found) or restored)
+
+    def _delete(self, name):
+        # type: (str) -> None
+        """Delete every live revision, because each holds the passwords.
+
+        The replicator writes a job's state to one replica only, so a read with the usual quorum can miss a revision.
+        """
+        for _attempt in range(DELETE_ATTEMPTS):
+            current = self._target.find(url_path(REPLICATOR, name) + "?conflicts=true&r={0}".format(ALL_REPLICAS))
+            if current is None:
+                return
+            try:
+                for revision in current.get("_conflicts", []) + [current["_rev"]]:
+                    self._target.remove(REPLICATOR, dict(current, _rev=revision))
+            except FleetError as error:
+                if error.facts.get("http_status") not in (404, 409):
+                    raise
+        raise FleetError("The replication document {0} could not be deleted".format(name), remedy="run again", reason="job")
 
     def _start(self):
         # type: () -> None
@@ -298,7 +319,7 @@ class Replication(object):
         found = self._target.document(REPLICATOR, self._wanted["_id"])
         counted = self._counted(self._job(found)) if found else 0
         if found:
-            self._target.remove(REPLICATOR, found)
+            self._delete(found["_id"])
         self._refused_before = counted if self._target.api() >= CUMULATIVE_STATS else 0
         kept = {REFUSED_BEFORE: self._refused_before} if self._refused_before else {}
         self._target.save(REPLICATOR, dict(self._wanted, **kept))

@@ -127,7 +127,8 @@ class Reader(object):
         """Continue where query_limit or partition_query_limit cut a response short."""
         count = 0
         while True:
-            skip, header = count, {}  # type: int, Dict[str, Any]
+            skip = count
+            header = {}  # type: Dict[str, Any]
             for row in self._client.rows(path + ("&skip={0}".format(skip) if skip else ""), header):
                 count += 1
                 yield row

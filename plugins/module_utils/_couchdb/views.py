@@ -59,7 +59,8 @@ class Views(object):
     def _wait(self, index):
         # type: (Any) -> None
         """Query a view until it responds. The server keeps building after a timeout."""
-        seen, since = None, self._clock()  # type: Optional[int], float
+        seen = None  # type: Optional[int]
+        since = self._clock()
         while True:
             try:
                 self._client.request("GET", index_path(self._database, index, None) + "?limit=0&reduce=false")

@@ -74,7 +74,7 @@ def test_properties_local_documents_and_odd_inputs_arrive(old, new, migration):
     old.put(CONFIG + "chttpd/max_db_number_for_dbs_info_req", "2")
     new.put(CONFIG + "query_server_config/partition_query_limit", "2")
     old.put("/shop/file", {"_attachments": FILE})
-    run = migration.run("finish")
+    run = migration.run("finish", "[a-z]*")
     assert (run.status, _verdict.coverage(run.record)) == ("done", "same"), run.objection
     assert len(new.post("/sensors/_partition/p1/_find", {"selector": {"n": {"$gt": 0}}, "limit": 2})["docs"]) == 2
     assert [
@@ -361,6 +361,10 @@ def test_into_a_cluster(new, nodes):
     new.put("/shop/_local/a", {})
     migration = Migration(new, nodes[0])
     assert migration.run("compare", "shop").objection == ""
-    assert [migration.run("finish", "shop").status for _run in range(2)] == ["done", "nothing"]
+    job = nodes[0].get("/_replicator/_all_docs?include_docs=true&startkey=%22dbfleet%22")["rows"][0]["doc"]
+    nodes[0].post("/_replicator/_bulk_docs?w=3", {"new_edits": False, "docs": [{**job, "_rev": "1-conflict"}]})
+    assert migration.run("finish", "shop").status == "done"
+    wait_until("every replica has the deletion", lambda: not any(jobs(node) for node in nodes * 3))
+    assert migration.run("finish", "shop").status == "nothing"
     assert [node.request("PUT", "/shop/forged", {"author": "ann"})[0] for node in nodes] == [403] * 3
     assert "cluster-same" in Migration(*nodes[:2]).run("plan").findings
