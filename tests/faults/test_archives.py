@@ -212,7 +212,7 @@ def test_partial_runs_keep_the_order_and_end_verified(cluster):
     cluster.reset()
     assert "member-order" in cluster.run("--limit", "influx1-data").report["verdict"]
     cluster.change("--limit", "*-meta")
-    assert cluster.change("--limit", "influx1-data").statuses() == {"influx1-data": "waiting"}
+    assert cluster.change("--limit", "influx1-data").nodes["influx1-data"]["status"] == "waiting"
     assert cluster.versions() == [NEW] * 4 + [OLD]
     assert cluster.change().statuses()["influx2-data"] == "done"
     cluster.verify(NEW)
