@@ -45,6 +45,8 @@ SECRET_SETTING = re.compile(
 """In TOML and JSON; what is not in quotes is a number or a yes or no."""
 UNMASKABLE = ("\0", '"""', "'''")
 """In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
+
+
 def look(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Wait up to options["wait"] seconds for a running swap, then return describe(). uid must be root's."""

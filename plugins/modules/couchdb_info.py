@@ -142,7 +142,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-
 def answer(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return dict(read(params, connect), changed=False)

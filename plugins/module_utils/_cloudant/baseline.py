@@ -24,6 +24,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+
 class Baseline(object):
     """The baseline of one node, stored in its state directory."""
 
