@@ -3,7 +3,7 @@
   hosts: cloudant_db
   gather_facts: false
   tasks:
-    - name: Have settings of one's own, as users do
+    - name: Add custom settings
       ansible.builtin.lineinfile:
         path: /opt/couchdb/etc/{{ item.file }}
         line: "{{ item.line }}"
@@ -18,42 +18,42 @@
         - {file: vm.args, line: "# ours"}
         - {file: vm.args.dpkg-old, line: "# of an upgrade by hand, long ago"}
 
-    - name: Use them
+    - name: Apply the settings
       ansible.builtin.systemd_service:
         name: couchdb
         state: restarted
 
-    - name: Wait until the nodes know each other again, and write down what each holds
+    - name: Wait for the cluster and list each node's documents
       ansible.builtin.command:
         argv: ["{{ ansible_playbook_python }}", -B, "{{ molecule_scenario_directory }}/../shared/holdings.py", "{{ ansible_host }}", "3"]
       delegate_to: localhost
       changed_when: false
       register: holdings
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ holdings.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/holdings-{{ inventory_hostname }}.json"
         mode: "0644"
       delegate_to: localhost
 
-    - name: Look at the configuration
+    - name: Read the configuration
       ansible.builtin.script: configuration.sh
       changed_when: false
       register: configuration
 
-    - name: Keep that too
+    - name: Save the configuration for the verifier
       ansible.builtin.copy:
         content: "{{ configuration.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/configuration-{{ inventory_hostname }}.txt"
         mode: "0644"
       delegate_to: localhost
 
-- name: Have clients that write and read through the upgrade
+- name: Generate load during the upgrade
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start them
+    - name: Start the clients
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml
       vars:
         clients_of: "{{ (groups['cloudant_lb'] + groups['cloudant_db']) | map('extract', hostvars, 'ansible_host') }}"

@@ -3,7 +3,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Run the playbook that will be run in earnest
+    - name: Run the playbook with --check
       ansible.builtin.command:
         argv: [ansible-playbook, dbfleet.upgrade.cloudant_lb, --inventory, "{{ molecule_ephemeral_directory }}/inventory", --check]
       environment:
@@ -22,21 +22,21 @@
         - "lb2   balancers  2.6.12  2.6.13  haproxy  2     upgrade"
         - "Verdict: go. 2 nodes to be upgraded to 2.6.13 in 2 waves."
 
-- name: Prove that the run in check mode changed nothing
+- name: Verify that check mode changed nothing
   hosts: cloudant_lb
   gather_facts: false
   tasks:
-    - name: Look for a state folder
+    - name: Fail if the state directory exists
       ansible.builtin.stat:
         path: /var/lib/dbfleet
       register: state_folder
       failed_when: state_folder.stat.exists
 
-- name: Have a client at the virtual address
+- name: Send requests to the virtual address
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start it
+    - name: Start the client
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml
       vars:
         clients_of: ["{{ hostvars.lb1.cloudant_lb_virtual_url }}"]

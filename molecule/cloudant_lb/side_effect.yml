@@ -1,9 +1,9 @@
 ---
-- name: End the client, whose requests went through the upgrade
+- name: Stop the load
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End it
+    - name: Stop the client
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
     - name: Keep the report of the upgrade, which the second run replaces
@@ -12,21 +12,21 @@
         dest: "{{ fleet_report_dir }}-upgrade/"
         mode: preserve
 
-- name: Remember
+- name: Record the state before the second run
   hosts: cloudant_lb
   gather_facts: false
   tasks:
-    - name: Look at everything that a run can change
+    - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: effects
 
-    - name: Ask when the services started
+    - name: Read the start times of the services
       ansible.builtin.command: systemctl show haproxy keepalived --property MainPID # noqa: command-instead-of-module (nothing shows it)
       changed_when: false
       register: processes
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ effects.stdout_lines | reject('match', 'process ') | join('\n') }}\n{{ processes.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/effects-{{ inventory_hostname }}.txt"

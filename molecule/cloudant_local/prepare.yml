@@ -3,7 +3,7 @@
   hosts: cloudant_db
   gather_facts: false
   tasks:
-    - name: Have settings of one's own, as users do
+    - name: Add custom settings
       ansible.builtin.lineinfile:
         path: /opt/cloudant/etc/{{ item.file }}
         line: "{{ item.line }}"
@@ -16,12 +16,12 @@
         - {file: local.ini, line: "level = warning"}
         - {file: certificate.pem, line: "of ours"}
 
-    - name: Use them
+    - name: Apply the settings
       ansible.builtin.command: /opt/cloudant/bin/cast node restart
       changed_when: true
       throttle: 1
 
-    - name: Wait until the nodes know each other again, and write down what each holds
+    - name: Wait for the cluster and list each node's documents
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python }}"
@@ -33,7 +33,7 @@
       changed_when: false
       register: holdings
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ holdings.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/holdings-{{ inventory_hostname }}.json"
@@ -45,7 +45,7 @@
       changed_when: false
       register: credentials
 
-    - name: Keep them too
+    - name: Save the credentials for the verifier
       ansible.builtin.copy:
         content: "{{ credentials.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/credentials-{{ inventory_hostname }}.txt"
@@ -56,13 +56,13 @@
   hosts: cloudant_lb
   gather_facts: false
   tasks:
-    - name: Have a setting of one's own, as users do
+    - name: Add a custom setting
       ansible.builtin.replace:
         path: /etc/haproxy/haproxy.cfg
         regexp: maxconn 512
         replace: maxconn 600
 
-    - name: Use it
+    - name: Apply the setting
       ansible.builtin.service:
         name: haproxy
         state: reloaded

@@ -1,6 +1,6 @@
 ---
 # Tells the clients what to do now. Later runs of the scenario have none.
-- name: Order
+- name: Redirect the clients
   hosts: localhost
   gather_facts: false
   vars:
@@ -11,14 +11,14 @@
         path: "{{ orders }}"
       register: clients
 
-    - name: Tell them
+    - name: Send the command to the clients
       ansible.builtin.copy:
         content: "{{ clients_are_to }}"
         dest: "{{ orders }}"
         mode: "0644"
       when: clients.stat.exists
 
-    - name: Wait until they do it
+    - name: Wait for the clients to comply
       ansible.builtin.wait_for:
         path: "{{ orders }}.resting"
         state: "{{ (clients_are_to == 'rest') | ternary('present', 'absent') }}"

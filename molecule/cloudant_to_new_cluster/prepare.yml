@@ -12,13 +12,13 @@
         argv: ["{{ ansible_playbook_python }}", -B, "{{ molecule_scenario_directory }}/data.py", "{{ clusters.old }}"]
       changed_when: true
 
-    - name: Tell the verification where both clusters are
+    - name: Save the cluster addresses for the verifier
       ansible.builtin.copy:
         content: "{{ clusters | to_json }}"
         dest: "{{ molecule_ephemeral_directory }}/clusters.json"
         mode: "0644"
 
-    - name: Have clients that write through the move
+    - name: Generate load during the migration
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml
       vars:
         clients_of: ["{{ clusters.old }}", "{{ clusters.new }}"]

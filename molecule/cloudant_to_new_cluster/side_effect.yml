@@ -1,9 +1,9 @@
 ---
-- name: End the clients, who wrote through the move
+- name: Stop the load
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End them
+    - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
     - name: Keep the report of the move, which the second run replaces

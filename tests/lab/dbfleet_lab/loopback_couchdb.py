@@ -71,7 +71,7 @@ class Server:
         return self.directory / "couchdb.log"
 
     def configure(self, config: Ini) -> None:
-        """Write settings into local.ini for the next start. They are merged, because a repeated key would be ignored."""
+        """Write settings into local.ini for the next start. They are merged, because 3.2.2 ignores a repeated key."""
         path = self.directory / "local.ini"
         ini = configparser.RawConfigParser(delimiters=("=",), strict=False)
         ini.optionxform = str  # type: ignore[assignment,method-assign]
