@@ -229,7 +229,7 @@ def test_a_configuration_that_couchdb_cannot_write_is_as_it_was_afterwards(one: 
     back = one.run(playbook="rollback", fleet_hosts="db1")
     assert back.code == 0, back.text
     is_whole(one, OLD)
-    assert one.sh("db1", text) == before[0]
+    assert (one.sh("db1", text), one.sh("db1", owner)) == before
 
 
 UNFIT = {

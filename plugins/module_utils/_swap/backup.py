@@ -146,6 +146,14 @@ class Backup(object):
         """Restore the replaced files; return whether any changed."""
         return bool(self._put_back(self.before()["files"]))
 
+    def restore_permissions(self):
+        # type: () -> None
+        """Restore the owner and mode of the replaced files, which a package's scripts may have changed."""
+        for entry in self.before().get("files", []):
+            if entry["existed"] and os.path.exists(entry["dest"]):
+                os.chown(entry["dest"], entry["uid"], entry["gid"])
+                os.chmod(entry["dest"], entry["mode"])
+
     def tidy(self):
         # type: () -> bool
         """Remove new package manager leftovers such as .dpkg-dist, and restore earlier ones."""

@@ -130,6 +130,7 @@ class Rollback(object):
             self._guard_conffiles(self.site.conffiles.begin)
             with watch_downtime(self.node, self.site.process(self.node.service.state()), self.journal):
                 self.site.install(paths)
+            self.journal.attempt(self.copies.restore_permissions)
         self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
 
