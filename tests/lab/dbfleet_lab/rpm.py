@@ -54,7 +54,7 @@ class Rpm:
             scripts = {name: (control / file).read_text(encoding="utf-8") for name, file in self.scripts.items()}
             listed = control / "conffiles"
             conffiles = listed.read_text(encoding="ascii").split() if listed.exists() else []
-            shutil.rmtree(control)
+            shutil.rmtree(control, ignore_errors=True)  # a package without scripts has none
             spec = Path(scratch, "package.spec")
             spec.write_text(self._spec(tree, conffiles, scripts), encoding="utf-8")
             folders = {"_topdir": scratch, "buildroot": tree, "_rpmdir": scratch, "_rpmfilename": "package.rpm"}
