@@ -10,7 +10,10 @@ __metaclass__ = type
 
 import collections
 import json
+import os
 import re
+import shutil
+import tempfile
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import compare as comparison
@@ -61,10 +64,21 @@ def ask(places, wait):
 
 
 def _compare(server, target):
-    """One database with itself, and with another."""
-    options = _defaults(comparison.SPEC["argument_spec"])
-    options.update(source=server, target=server, database=DATABASES[1], target_database=target, wait=0)
-    return comparison.compare(options, connect, lambda: 0.0, lambda _seconds: None, lambda _progress: None)
+    """Compare the documents of two databases. Properties and views are not in the recordings; tests/engine covers them."""
+    directory = tempfile.mkdtemp()
+    try:
+        sides = [
+            comparison.Side(connect(server), name, 0, os.path.join(directory, str(number)))
+            for number, name in enumerate((DATABASES[1], target))
+        ]
+        for side in sides:
+            side.parts = 1
+            side.read()
+        tally = comparison.Tally(sides, comparison.SPEC["argument_spec"]["sample"]["default"])
+        different = comparison.different_content(sides, tally.sample)
+        return {"equal": tally.equal and not different, "differences": tally.counts}
+    finally:
+        shutil.rmtree(directory)
 
 
 def _sync(params, nodes, node):
