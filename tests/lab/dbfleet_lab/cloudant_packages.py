@@ -117,6 +117,7 @@ def _fill_cast(tree: Path) -> None:
     for module in SIMULATOR.glob("*.py"):
         copy(module, tree / HOME / "lib" / module.relative_to(SIMULATOR.parent))
     copy(CLOUDANT / "installer/cast.sh", tree / HOME / "bin/cast", 0o755)
+    (tree / "DEBIAN").mkdir()
     (tree / "usr/bin").mkdir(parents=True)
     (tree / "usr/bin/cast").symlink_to(f"/{HOME}/bin/cast")
 
@@ -134,6 +135,7 @@ def _fill_dbnode(release: Release, tree: Path) -> None:
 
 
 def _fill_lbnode(tree: Path) -> None:
+    (tree / "DEBIAN").mkdir(parents=True)
     template = "haproxy-cloudant.cfg"
     copy(CLOUDANT / "lbnode" / template, tree / "etc/haproxy" / template)
 
