@@ -42,7 +42,7 @@ def reached(arrows: set[tuple[str, str]], start: str) -> set[str]:
 
 
 @pytest.mark.parametrize("folder", ["module_utils", "plugin_utils"])
-def test_rooms_use_what_their_arrows_lead_to(folder: str) -> None:
+def test_layers_use_what_their_arrows_lead_to(folder: str) -> None:
     arrows = drawn(folder)
     inside = {(room, other) for room, where, other in used(folder) if where == folder and other not in GROUND}
     assert {(room, other) for room, other in inside if other not in reached(arrows, room)} == set()
