@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
@@ -56,7 +57,7 @@ class Cluster(Fleet):
                 server = Influx(host)
                 server.query(f"CREATE DATABASE of_{node}", tolerate="already exists")
                 # One after the other, for each engine of the lab counts its shards itself.
-                server.write(f"of_{node}", "autogen", ["first value=1i"])
+                server.write(f"of_{node}", "autogen", [f"first value=1i {time.time_ns()}"])
             writers = [
                 stack.enter_context(Writer(host, database=f"of_{node}", interval=0.1))
                 for node, host in zip(DATA, hosts, strict=True)

@@ -92,7 +92,7 @@ def test_blockers_are_reported_before_any_change(fleet: Callable[..., Fleet]) ->
     for package, words in [
         (BOTH, "dashboards-1-1.noarch needs influxdb = 1.3.9"),
         ({"deb": BOTH["deb"]}, "fleet_package has no rpm package"),
-        (BOTH["deb"], "is a package for dpkg, and the node's packages are those of rpm"),
+        (BOTH["deb"], "is a package for dpkg, but the node uses rpm"),
     ]:
         run = one.run(fleet_package=package)
         assert run.code != 0
