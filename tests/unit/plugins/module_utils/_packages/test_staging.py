@@ -429,7 +429,9 @@ def test_what_cannot_be_packed_is_named(tmp_path):
 @pytest.mark.parametrize("installed", ["amd64", "all"])
 def test_a_package_is_wanted_for_the_node_whatever_the_installed_one_is_for(installed):
     answers = {"dpkg": "amd64\n", "dpkg-query": "install ok installed\n1.3.9-1\n{0}\n\n".format(installed)}
-    found = staging.wanted_here("influxdb", "1.4.3", run=lambda argv: Result(0 if argv[0] in answers else 127, answers.get(argv[0], ""), ""))
+    found = staging.wanted_here(
+        "influxdb", "1.4.3", run=lambda argv: Result(0 if argv[0] in answers else 127, answers.get(argv[0], ""), "")
+    )
     assert isinstance(found[0], Debs) and found[1].arch == "amd64"
 
 
