@@ -39,9 +39,9 @@
     - name: Fail unless one shard was copied
       ansible.builtin.assert:
         that:
-          - __influxdb_rebalance_spread.plan | length == 1
-          - __influxdb_rebalance_spread.left | length == 0
-          - __influxdb_rebalance_spread.comparison.after['values'] > 0
+          - __influxdb_rebalance_result.plan | length == 1
+          - __influxdb_rebalance_result.left | length == 0
+          - __influxdb_rebalance_result.comparison.after['values'] > 0
 
 # Between the upgrade and the second run: what the second run must leave alone is written down.
 - name: Remember
