@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_plan
-short_description: Plan the upgrade of a fleet, or its way back
+short_description: Plan the upgrade or rollback of a fleet
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -57,8 +57,8 @@ options:
       direction:
         description:
           - V(upgrade) takes each node to its target.
-          - V(recover) takes a node back from a change that did not end, V(rollback) from the last one that did as well.
-            What speaks against one node does not stop the others there.
+          - V(recover) rolls a node back from a change that did not end, V(rollback) from the last one that did as well.
+            In both, a blocker on one node does not stop the others.
         type: str
         choices: [upgrade, recover, rollback]
         default: upgrade
@@ -233,7 +233,7 @@ plan:
           type: list
           elements: dict
         one_way:
-          description: Whether there is no way back.
+          description: Whether rollback is impossible.
           type: bool
           sample: false
         disk_needed:

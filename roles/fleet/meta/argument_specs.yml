@@ -181,7 +181,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Plan the run from what was detected (on the controller)
     description:
-      - Shows the plan and every finding of every node, saves plan.json, and ends the run if anything speaks against it.
+      - Shows the plan and every finding of every node, saves plan.json, and ends the run if there is a blocker.
     options: *options
   stage:
     author: dbfleet contributors
