@@ -6,9 +6,12 @@
 
 from __future__ import annotations
 
+import json
 import os
 import random
 import shutil
+import signal
+import threading
 import time
 
 import pytest
@@ -161,6 +164,26 @@ def test_damage_during_the_restart_is_named(server, model, change, kind, index):
     record = change.verify()
     assert expected[0] in "\n".join(record["differences"])
     assert objection(record, ["verification-partial"])
+
+
+def test_damage_is_named_although_the_recorder_notices_the_start_late(server, model, change):
+    victim, expected = Victim(server, model, "value"), []
+
+    def signal_recorder(number):
+        os.kill(json.loads((change.backup_dir / "snapshots/1/activity/lock").read_text())["pid"], number)
+
+    def damage_and_stall():
+        expected.append(victim.value())
+        time.sleep(0.3)
+        signal_recorder(signal.SIGSTOP)
+
+    change.check()
+    change.restart(damage_and_stall)
+    resume = threading.Timer(1.5, signal_recorder, [signal.SIGCONT])
+    resume.start()
+    record = change.verify()
+    resume.join()
+    assert expected[0] in "\n".join(record["differences"])
 
 
 @pytest.mark.parametrize("index", ["tsi1"])

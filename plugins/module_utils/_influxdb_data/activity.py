@@ -11,6 +11,7 @@ __metaclass__ = type
 import bisect
 import itertools
 import os
+from time import sleep
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
@@ -19,9 +20,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter
 
 try:
-    from typing import Any, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+PAUSE = 0.05
+PATIENCE = 10
+"""Seconds to wait for a recorder that has not yet noticed the server's start."""
 
 
 class Period(object):
@@ -30,13 +35,27 @@ class Period(object):
     def __init__(self, snapshot):
         # type: (Any) -> None
         self.snapshot = snapshot
-        self._opened = read_json(os.path.join(snapshot.activity, "opened.json"))
+        self._opened = self._read_opening()
         self.start = self._opened.get("time", snapshot.manifest["taken"])
+
+    def _read_opening(self):
+        # type: () -> Dict[str, Any]
+        """Return when clients could first connect. Without that, changes during the start would count as theirs."""
+        path = os.path.join(self.snapshot.activity, "opened.json")
+        for _attempt in range(int(PATIENCE / PAUSE)):
+            if os.path.exists(path) or not self._is_recording():
+                break
+            sleep(PAUSE)
+        return read_json(path)
+
+    def _is_recording(self):
+        # type: () -> bool
+        lock = Lock(os.path.join(self.snapshot.activity, "lock"))
+        return os.path.exists(lock.path) and not lock.is_free()
 
     def is_recorded(self):
         # type: () -> bool
-        lock = Lock(os.path.join(self.snapshot.activity, "lock"))
-        return (os.path.exists(lock.path) and not lock.is_free()) or os.path.exists(os.path.join(self.snapshot.activity, "complete"))
+        return self._is_recording() or os.path.exists(os.path.join(self.snapshot.activity, "complete"))
 
     def directory(self, shard):
         # type: (str) -> str
