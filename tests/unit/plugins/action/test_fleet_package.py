@@ -129,9 +129,9 @@ def test_a_relative_file_is_looked_up_where_the_user_is(monkeypatch: pytest.Monk
     assert run({"file": REAL.name})["path"] == str(REAL)
 
 
-def test_a_file_in_the_home_folder(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_file_in_the_home_directory(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("HOME", str(REAL.parent))
-    assert run({"file": f"~/{REAL.name}"})["path"] == str(REAL)
+    assert run({"file": f"~/{REAL.name}"}, cache_dir=str(tmp_path))["path"] == str(REAL)
 
 
 def test_a_repository_is_left_to_the_node() -> None:
