@@ -9,7 +9,7 @@ from __future__ import annotations
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import configuration
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 
 def changed_security(before: Facts, after: Facts) -> list[str]:

@@ -13,9 +13,9 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"

@@ -19,7 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors imp
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, clusters
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
 
 
 def outside_peers(
@@ -61,7 +62,7 @@ def peer_findings(
             )
             found.append(finding("cluster-busy", "error", message, remedy))
         elif problem := _problem(lock, state):
-            severity = "blocker" if lock["item"]["required"] and direction == "upgrade" else "warning"
+            severity: Severity = "blocker" if lock["item"]["required"] and direction == "upgrade" else "warning"
             found.append(
                 finding("peer-unhealthy", severity, f"{name} {problem}", f"Repair {name} before another node goes down")
             )

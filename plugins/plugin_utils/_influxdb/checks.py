@@ -8,19 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
+from typing import Literal
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.storage_checks import STORAGE_CHECKS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
     REASON_ABOVE,
     Check,
-    Facts,
-    Finding,
     Target,
     fact,
     finding,
     run_all,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release, same
 
 BACKUP_KINDS: Mapping[str, Release] = {
@@ -262,13 +262,14 @@ def _backup_kind(node: Facts, target: Target) -> str | None:
     return f"influxd {version} cannot make a {kind} backup; that needs {dotted(BACKUP_KINDS[kind])} or later"
 
 
-def _limits(part: str) -> Callable[[Facts, Target], str]:
+def _limits(part: Literal["message", "remedy"]) -> Callable[[Facts, Target], str]:
     """Return a function that gives one field of the series-limits finding, or ""."""
 
-    def told(node: Facts, target: Target) -> str:
-        return (series_limits(release(node["version"]), target.release) or {}).get(part, "")
+    def text(node: Facts, target: Target) -> str:
+        found = series_limits(release(node["version"]), target.release)
+        return found[part] if found else ""
 
-    return told
+    return text
 
 
 def _superseded(node: Facts, target: Target) -> str | None:

@@ -17,7 +17,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import k
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import series_limits
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import Place
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
     Sheet,

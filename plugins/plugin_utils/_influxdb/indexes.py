@@ -11,7 +11,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     tsi_format_changes,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, fact, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import fact, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 FIELD_INDEX_CHANGES = (1, 11)
@@ -84,7 +85,7 @@ def _compacted(node: Facts) -> list[Finding]:
     ]
 
 
-def _rebuild(node: Facts, old: str, new: str, severity: str) -> list[Finding]:
+def _rebuild(node: Facts, old: str, new: str, severity: Severity) -> list[Finding]:
     before, after = release(old), release(new)
     tsi1 = [name for name, used in _types(node).items() if "tsi1" in used]
     compacted = fact(node, "shards.compacted") if after >= COMPACTS_SINCE else []

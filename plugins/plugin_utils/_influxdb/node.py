@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -16,10 +15,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
-
-Facts = Mapping[str, Any]
 
 UNKNOWN = "1.8.10"
 """The version whose defaults apply until the package or the server reports one."""

@@ -6,17 +6,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.indexes import index_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
-
-Facts = Mapping[str, Any]
 
 AT_TARGET = ("api", "service", "process", "metastore", "config")
 """Id prefixes of the health checks, for a node that already runs the target."""
@@ -40,7 +39,7 @@ SYMPTOMS = (
 """Findings of any server that cannot start. These checks are repeated once the old version runs."""
 
 
-def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[dict[str, str]]:
+def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[Finding]:
     """Return all findings for a node.
 
     offer describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
@@ -71,20 +70,20 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_pa
     ]
 
 
-def _without_symptoms(findings: list[dict[str, str]]) -> list[dict[str, str]]:
+def _without_symptoms(findings: list[Finding]) -> list[Finding]:
     """Drop the findings that are only symptoms of a newer version installed over raft.db."""
     if not {"metastore-trap", "metastore-raft"} & {one["id"] for one in findings}:
         return findings
     return [one for one in findings if one["id"] not in SYMPTOMS]
 
 
-def with_copies(findings: Sequence[Mapping[str, str]], found: Facts) -> list[dict[str, str]]:
+def with_copies(findings: Sequence[Finding], found: Facts) -> list[Finding]:
     """Add possible copies of the metastore, a result of find, to the finding metastore-lost."""
     paths = [one["path"] for one in found["files"]]
     copies = (
         f". Possible copies of the metadata: {', '.join(paths[:5])}" if paths else ". No copy was found on this node"
     )
-    return [{**one, "message": one["message"] + copies} if one["id"] == LOST else dict(one) for one in findings]
+    return [{**one, "message": one["message"] + copies} if one["id"] == LOST else one for one in findings]
 
 
 def rehearsed(start: Facts) -> str:
@@ -92,7 +91,7 @@ def rehearsed(start: Facts) -> str:
     return mask(start.get("problem") or start.get("deprecated") or "")
 
 
-def _restart_findings(node: Facts) -> list[dict[str, str]]:
+def _restart_findings(node: Facts) -> list[Finding]:
     """Return a finding if the test start of the running version failed."""
     problem = mask((node.get("rehearsal") or {}).get("problem") or "")
     if not problem:
@@ -107,7 +106,7 @@ def _restart_findings(node: Facts) -> list[dict[str, str]]:
     ]
 
 
-def _resumable(resume: Facts, target: str) -> list[dict[str, str]]:
+def _resumable(resume: Facts, target: str) -> list[Finding]:
     if same(resume["target"], target):
         return []
     return [

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
@@ -14,9 +13,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     recovery,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
-Facts = Mapping[str, Any]
 
 
 def kept(node: Facts, restores: bool = False) -> dict[str, Any]:
@@ -46,7 +44,7 @@ def _unverified(node: Facts) -> dict[str, Any]:
     return next(changes, {})
 
 
-def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[dict[str, str]]:
+def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding]:
     """Return a finding for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
     created = [item for item in _objects(now) if item not in _objects(before)]
     if not created:

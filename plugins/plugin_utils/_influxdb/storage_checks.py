@@ -11,7 +11,8 @@ from collections.abc import Callable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Check, Facts, Target, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Check, Target, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 LEFTOVER = re.compile(r"/[0-9]+\.tsm$")

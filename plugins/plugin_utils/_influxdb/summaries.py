@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import backup_bytes
@@ -15,8 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     package_facts,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 
 def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, Any]:

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
@@ -14,10 +14,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import has_raft
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
-
-Facts = Mapping[str, Any]
 
 FIGURES = (
     "startup_seconds",

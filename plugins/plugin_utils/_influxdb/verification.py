@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import datetime, timezone
 from typing import Any
 
@@ -15,9 +14,7 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-
-Facts = Mapping[str, Any]
-Findings = list[dict[str, str]]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 
 SHOWN = 5
 
@@ -46,9 +43,9 @@ def snapshot_obstacle(node: Facts, snapshot: Facts, method: str) -> str:
     return ""
 
 
-def data_findings(check: Facts, obstacle: str) -> Findings:
+def data_findings(check: Facts, obstacle: str) -> list[Finding]:
     """Return the findings for a result of influxdb_data_check."""
-    kinds = (
+    kinds: tuple[tuple[str, Severity, str, list[str], str], ...] = (
         (
             "data-damaged",
             "blocker",
@@ -76,7 +73,7 @@ def data_findings(check: Facts, obstacle: str) -> Findings:
     return found + _method_findings(check["snapshot"], obstacle)
 
 
-def _method_findings(snapshot: Facts, obstacle: str) -> Findings:
+def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:
     if obstacle:
         message = f"This node gets no snapshot, because {obstacle}. Its values are compared by query, which is slower"
         remedy = "pause clients that overwrite or delete older points, because queries cannot tell that from a loss"
@@ -90,7 +87,7 @@ def _method_findings(snapshot: Facts, obstacle: str) -> Findings:
     return [finding("snapshot-copy", "warning", message, "allow time for the copy")]
 
 
-def restore_findings(snapshots: Facts, node: Facts) -> Findings:
+def restore_findings(snapshots: Facts, node: Facts) -> list[Finding]:
     """Return the findings for a rollback that restores the snapshot. snapshots is a result of influxdb_snapshot_info."""
     if snapshots["restore_problem"]:
         message = f"The snapshot cannot be restored: {snapshots['restore_problem'].rstrip('.')}"
@@ -103,7 +100,7 @@ def restore_findings(snapshots: Facts, node: Facts) -> Findings:
     return [finding("snapshot-restore", "warning", message, remedy)]
 
 
-def stale_baseline(reason: str) -> dict[str, str]:
+def stale_baseline(reason: str) -> Finding:
     """Return the finding for a rollback whose new version could not be queried."""
     message = f"The rollback is compared with the fingerprint from before the upgrade. A new one failed: {reason}"
     return finding("rollback-baseline", "warning", message, "check the data that was written since the upgrade")
@@ -128,7 +125,7 @@ def combined(by_snapshot: Facts, by_query: Facts, accept: Any) -> dict[str, Any]
     return record
 
 
-def missing(change: Facts, comparison: Facts) -> Findings:
+def missing(change: Facts, comparison: Facts) -> list[Finding]:
     """Return the finding for an earlier change that still cannot be verified."""
     since = datetime.fromtimestamp(change["since"], tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
     name = f"change from {change['source']} to {change['target']} of {since}"
@@ -141,7 +138,7 @@ def missing(change: Facts, comparison: Facts) -> Findings:
         return [finding("data-missing", "blocker", message, remedy)]
     if gaps(comparison):
         message = f"The {name} is only partly verified. Not compared: {_first(gaps(comparison))}"
-        severity = "warning" if comparison.get("partial_accepted") else "blocker"
+        severity: Severity = "warning" if comparison.get("partial_accepted") else "blocker"
         return [finding(ACCEPT_PARTIAL, severity, message, f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept")]
     return []
 

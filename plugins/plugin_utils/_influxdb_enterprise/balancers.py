@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 REFUSALS: Mapping[str, str] = {
     "backend": "balancer-server",

@@ -19,16 +19,18 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     rewrites_metadata,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 OF_SHARDS = ("shard-copies-missing", "shard-copy-single", "shard-unowned")
 """The problems of influxdb_cluster_info that concern shards rather than members."""
 
-SEVERITIES: Mapping[str, str] = dict.fromkeys(("shard-copies-missing", "shard-copy-single"), "blocker") | {
-    "shard-unowned": "warning"
+SEVERITIES: Mapping[str, Severity] = {
+    "shard-copies-missing": "blocker",
+    "shard-copy-single": "blocker",
+    "shard-unowned": "warning",
 }
 """Every other problem is an error: a second node going down could stop the cluster."""
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import indexes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA, kept, product
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 
 def _changes_engine(node: Facts) -> bool:

@@ -18,9 +18,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA, host_of, member_in
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 UNLISTED = "clients that only the server's point counters show"
 MAX_DEFAULT_REPLICAS = 3

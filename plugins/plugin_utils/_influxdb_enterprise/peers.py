@@ -23,7 +23,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     nodes,
     speaks_https,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 

@@ -18,10 +18,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_join.facts import is_member
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 
 def input_findings(node: Facts, package: Facts, config: Facts) -> list[Finding]:

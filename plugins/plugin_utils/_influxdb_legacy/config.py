@@ -14,7 +14,8 @@ from collections.abc import Iterator, Mapping, MutableMapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import Sheet, parse, plain, written
 
 _KINDS = {bool: "true or false", int: "a whole number", str: "text in quotes", list: "a list", dict: "a section"}

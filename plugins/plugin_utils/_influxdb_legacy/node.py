@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -22,10 +22,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
-
-Facts = Mapping[str, Any]
 
 SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
 MIGRATES = "influxdb_legacy"

@@ -15,20 +15,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
     check_settings,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
-    MIGRATES,
-    Facts,
-    is_08,
-    kept_paths,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import MIGRATES, is_08, kept_paths
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.spaces import check_spaces
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.verification import is_proved
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Finding,
-    finding,
-    of_way_back,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_way_back, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 NEW_DATA = 1.2

@@ -9,15 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
-    Facts,
-    is_migration,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Finding,
-    finding,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import is_migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 
 def absent(node: Facts, note: Facts) -> list[Finding]:

@@ -33,7 +33,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import DEFAULT_SHARDING
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Finding, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
 
 Space = dict[str, Any]
 
@@ -48,7 +49,7 @@ _ADVICE = re.compile("[:.] [Cc]reate .*")
 """Advice about creation order, which does not apply to a list in evaluation order."""
 
 # Id, severity and remedy for the results of findings(). A specific space before a general one is intended, and not listed.
-_FINDINGS = {
+_FINDINGS: Mapping[tuple[str, str], tuple[str, Severity, str]] = {
     ("unreachable", "error"): (
         "shard-space-unreachable",
         "error",

@@ -13,11 +13,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
-    SWAP_ID,
-    Facts,
-    is_migration,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import SWAP_ID, is_migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     read_note,
 )
@@ -25,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
     some,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 
 def valid_proofs(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:

@@ -9,10 +9,9 @@ from __future__ import annotations
 import base64
 import json
 import re
-from collections.abc import Mapping
 from typing import Any
 
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 PACKAGE = ("name", "version", "arch", "sha256", "size")
 """The package fields in plans and reports."""

@@ -11,15 +11,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
-
-Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 REASON_ABOVE = "fix the cause shown earlier in this run, and run again"
 
 
-def finding(id_: str, severity: str, message: str, remedy: str) -> Finding:
+def finding(id_: str, severity: Severity, message: str, remedy: str) -> Finding:
     """Return a finding: severity error stops the run, blocker stops it unless accepted, warning and info are reported."""
     return {"id": id_, "severity": severity, "message": message, "remedy": remedy}
 
@@ -45,7 +43,7 @@ class Check:
     """One check. look returns the problem, or None; needs names the required facts."""
 
     id: str
-    severity: str
+    severity: Severity
     description: str
     needs: tuple[str, ...]
     look: Callable[[Facts, Target], str | None] = field(repr=False)

@@ -10,7 +10,8 @@ import re
 import shlex
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, Finding, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 _REMEDIES: Mapping[str, str] = {
     "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and take it out of /etc/fstab"

@@ -10,12 +10,8 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 REFUSALS = {
     "match": "balancer-server",

@@ -14,11 +14,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.confi
     effective_settings,
     setting,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 NEEDS_ADMINISTRATOR, NEEDS_COOKIE = (3, 0), (3, 2)

@@ -13,12 +13,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import c
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import package_manager
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import PORT
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 NODE_LOCAL_PORT = 5986
 LEFT_BESIDE = (*package_manager.LEFT_BESIDE, ".dpkg-tmp", ".dbfleet-new")

@@ -11,9 +11,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts, swap_id, unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
 PORT = 5984

@@ -12,12 +12,8 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import formats
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.configuration import setting
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
 
 NEW_DISK_FORMATS = ((2, 3), (3, 0))

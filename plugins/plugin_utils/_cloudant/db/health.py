@@ -9,12 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-    speaking_against,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, speaking_against
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 SINGLE = "shard-copy-single"

@@ -11,7 +11,8 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 MESSAGES = {
     "data-missing": "Unreplicated shards lost data: {}. What to do: check that database_dir is unchanged",

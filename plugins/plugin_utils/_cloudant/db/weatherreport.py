@@ -8,12 +8,8 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    Facts,
-    Finding,
-    finding,
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 
 WEATHER = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
 HARMLESS = ("debug", "info", "notice")
@@ -28,6 +24,10 @@ def of_weather(result: Facts) -> list[Finding]:
     lines = [match.groupdict() for match in WEATHER.finditer(result.get("stdout") or "")]
     relevant = [line for line in lines if line["level"] not in HARMLESS]
     bad = [line for line in relevant if line["level"] not in WARNINGS and not line["text"].startswith(NOT_RUN)]
+    groups: tuple[tuple[Severity, list[dict[str, str]]], ...] = (
+        ("blocker", bad),
+        ("warning", [line for line in relevant if line not in bad]),
+    )
     return [
         finding(
             "weatherreport",
@@ -35,7 +35,7 @@ def of_weather(result: Facts) -> list[Finding]:
             f"weatherreport says: {some(_quote(line) for line in found)}",
             "fix the problem, or add weatherreport to fleet_accept",
         )
-        for severity, found in (("blocker", bad), ("warning", [line for line in relevant if line not in bad]))
+        for severity, found in groups
         if found
     ]
 

@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 SWAP_ID = swap_id("haproxy")
 """How a swap of a balancer is named: PATH-FROM-TO."""

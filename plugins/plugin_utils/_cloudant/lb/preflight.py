@@ -13,11 +13,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.peers
     serving,
     takeover_blocker,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts, finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
-Findings = list[dict[str, str]]
+Findings = list[Finding]
 
 SETTINGS = ("cloudant_lb_url", "cloudant_lb_stats_url", "cloudant_lb_virtual_url")
 
@@ -50,7 +51,7 @@ def preflight(
     return [*own, *alone, *_config(node, settings)]
 
 
-def _unfinished(resume: Facts) -> dict[str, str]:
+def _unfinished(resume: Facts) -> Finding:
     return finding(
         "swap-unfinished",
         "error",
@@ -128,7 +129,7 @@ def _answers(seen: Sequence[Facts], answers: Facts, settings: Facts) -> Findings
     return found
 
 
-def _no_answer(id_: str, url: str, answer: Facts) -> dict[str, str]:
+def _no_answer(id_: str, url: str, answer: Facts) -> Finding:
     why = answer.get("msg") or "no reason was given"
     return finding(
         id_,

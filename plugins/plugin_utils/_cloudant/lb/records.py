@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.peers import lost
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 
 def mark(own: Facts, alone: bool, change: Facts) -> dict[str, Any]:

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 
 Facts = Mapping[str, Any]
 
@@ -28,7 +29,7 @@ def data_directory(override: str, new: Facts) -> str:
     return posixpath.normpath(posixpath.join(HOME, override or configured))
 
 
-def disk_findings(results: Sequence[Facts], batch: Facts, old: Facts, new: Facts) -> list[dict[str, str]]:
+def disk_findings(results: Sequence[Facts], batch: Facts, old: Facts, new: Facts) -> list[Finding]:
     """Return the findings for the results of df -Pk on each new node."""
     if not results:
         return []

@@ -19,9 +19,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
 
 Facts = Mapping[str, Any]
-Finding = dict[str, str]
 
 EDITABLE = "couchdb/users_db_security_editable"
 NOT_LISTED = (EDITABLE, ENGINE, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
@@ -43,7 +43,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     if unreachable or batch["moved"]:
         return unreachable
     # A member that is down can be the only one with the latest writes.
-    unhealthy = [
+    unhealthy: list[Finding] = [
         {**one, "message": f"In the {name} cluster: {one['message']}"}
         for (name, info), cluster in zip(sides.items(), members, strict=True)
         if info["clustered"]
@@ -60,7 +60,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     ]
 
 
-def _named(id_: str, severity: str, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
+def _named(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
     return [finding(id_, severity, f"{message}: {some(list(names))}", remedy)] if names else []
 
 
