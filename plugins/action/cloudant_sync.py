@@ -17,8 +17,8 @@ from ansible.utils.display import Display
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_sync
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import driven
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute, is_possible, routed
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import can_run_in_process, execute, routed
 
 MODULE = "dbfleet.upgrade.cloudant_sync"
 
@@ -32,7 +32,7 @@ class ActionModule(ActionBase):
 
         def ask(left: int) -> Answer:
             asked = dict(arguments, limit=left)
-            if is_possible(self, task_vars or {}):
+            if can_run_in_process(self, task_vars or {}):
                 return execute(cloudant_sync, asked, self._task.check_mode)
             answer: Answer = self._execute_module(module_name=MODULE, module_args=asked, task_vars=task_vars)
             return answer
@@ -41,10 +41,10 @@ class ActionModule(ActionBase):
         follower = Follower(
             ask=ask,
             say=lambda text: Display().display(f"{name}  sync: {text}"),
-            driven=driven,
+            driven=playbook_alive,
             limit=0 if self._task.check_mode else arguments["limit"],
         )
-        with routed(self, task_vars or {}, is_possible(self, task_vars or {})):
+        with routed(self, task_vars or {}, can_run_in_process(self, task_vars or {})):
             answer = follower.follow()
         result.update(answer if self._task.check_mode else judged(answer, arguments["limit"]))
         return result

@@ -10,10 +10,10 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import duration
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_compare
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import TellingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
 
 
-class ActionModule(TellingAction):
+class ActionModule(ProgressAction):
     module = couchdb_compare
     what = "compare"
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_replication
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import TellingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
 
 
-class ActionModule(TellingAction):
+class ActionModule(ProgressAction):
     module = couchdb_replication
     what = "replicate"
 

@@ -10,10 +10,10 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import words
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_cluster_rebalance
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import TellingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
 
 
-class ActionModule(TellingAction):
+class ActionModule(ProgressAction):
     module = influxdb_cluster_rebalance
     what = "rebalance"
 

@@ -16,9 +16,9 @@ from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     Answer,
-    Connected,
     FollowingAction,
-    driven,
+    Reconnecting,
+    playbook_alive,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import with_alias
 
@@ -38,11 +38,11 @@ class ActionModule(FollowingAction):
             Display().display(f"{host}  {self.label}: {text}")
 
         patience = float(self._task.args.get("reconnect_timeout", 300))
-        result.update(Resumer(self._reset, say, driven, patience, time.monotonic, time.sleep).complete(call))
+        result.update(Resumer(self._reset, say, playbook_alive, patience, time.monotonic, time.sleep).complete(call))
         return with_alias(result, self._task)
 
 
-class Resumer(Connected):
+class Resumer(Reconnecting):
     """Passes the state that each call returns to the next. A call that is cut off is repeated."""
 
     goes_on = "reading pauses"

@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_metadata
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import AskingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
 
 
-class ActionModule(AskingAction):
+class ActionModule(ApiAction):
     module = influxdb_metadata

@@ -20,9 +20,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     BROKEN_LIMIT,
     PAUSES,
     Answer,
-    Connected,
     FollowingAction,
-    driven,
+    Reconnecting,
+    playbook_alive,
 )
 
 MODULE = "dbfleet.upgrade.influxdb_migrate_data"
@@ -48,7 +48,7 @@ class ActionModule(FollowingAction):
             ask=ask,
             reset=self._reset,
             say=lambda text: Display().display(f"{name}  migrate: {text}"),
-            driven=driven,
+            driven=playbook_alive,
             start=options["start"],
             limit=options["limit"],
             reconnect_timeout=options["reconnect_timeout"],
@@ -57,7 +57,7 @@ class ActionModule(FollowingAction):
         return result
 
 
-class Follower(Connected):
+class Follower(Reconnecting):
     """Polls until the migration ends, the limit is reached, or ansible-playbook is killed.
 
     Only the first call may start the migration, so that an interrupted one is reported instead of restarted.

@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import too_late
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer, FollowingAction, driven
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer, FollowingAction, playbook_alive
 
 
 class ActionModule(FollowingAction):
@@ -40,7 +40,7 @@ class ActionModule(FollowingAction):
             ask=ask,
             reset=self._reset,
             say=say,
-            driven=driven,
+            driven=playbook_alive,
             start=options["begin"],
             limit=options["limit"],
             reconnect_timeout=options["reconnect_timeout"],

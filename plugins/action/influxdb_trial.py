@@ -12,7 +12,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_data_check import Resumer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer, FollowingAction, driven
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer, FollowingAction, playbook_alive
 
 
 class ActionModule(FollowingAction):
@@ -31,7 +31,7 @@ class ActionModule(FollowingAction):
             return answer
 
         patience = float(self._task.args.get("reconnect_timeout", 300))
-        follower = TrialFollower(self._reset, say, driven, patience, time.monotonic, time.sleep)
+        follower = TrialFollower(self._reset, say, playbook_alive, patience, time.monotonic, time.sleep)
         return {**result, **follower.complete(call)}
 
 

@@ -17,9 +17,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     BROKEN_LIMIT,
     PAUSES,
     Answer,
-    Connected,
     FollowingAction,
-    driven,
+    Reconnecting,
+    playbook_alive,
 )
 
 MODULE = "dbfleet.upgrade.node_swap"
@@ -87,7 +87,7 @@ class ActionModule(FollowingAction):
             ask=ask,
             reset=self._reset,
             say=lambda text: Display().display(f"{name}  swap: {text}"),
-            driven=driven,
+            driven=playbook_alive,
             timeout=float(self._number("timeout", TIMEOUT)),
             reconnect_timeout=float(self._number("reconnect_timeout", RECONNECT_TIMEOUT)),
         )
@@ -98,7 +98,7 @@ class ActionModule(FollowingAction):
         return int(self._task.args.get(option, default))
 
 
-class Follower(Connected):
+class Follower(Reconnecting):
     """Polls the swap and reports each step through say. ask(True) returns without waiting.
 
     Polling stops once driven() is false: a worker can outlive a killed ansible-playbook, and must not resume a swap during a recovery.

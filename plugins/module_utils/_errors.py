@@ -43,7 +43,7 @@ class FleetError(Exception):
         self.facts = facts  # type: Dict[str, Any]
 
 
-def some(names, most=10):
+def name_list(names, most=10):
     # type: (List[str], int) -> str
     """Join the first names for a message, and count the rest."""
     # The table of paths is read without Ansible too (make real).

@@ -81,7 +81,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS, targets
 
 try:
@@ -101,7 +101,7 @@ def answer(params, check_mode):
     names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
     missing = sorted(set(clients[0].membership()["cluster_nodes"]) - set(names))
     if missing:
-        raise FleetError("No address is given for {0}".format(some(missing)), remedy="list every member in nodes", reason="members")
+        raise FleetError("No address is given for {0}".format(name_list(missing)), remedy="list every member in nodes", reason="members")
     return SecuritySync(dict(zip(names, clients)), names[0], check_mode).run(params["wait"], time.time, time.sleep)
 
 

@@ -79,7 +79,7 @@ def answer(params, _check_mode):
     url = re.sub(r"//[^/]*@", "//", params["url"])
     try:
         verify = session.verification(dict(params, ssl=True))
-        with session.new_session() as http, session.explained(url, "an HTTP server"):
+        with session.new_session() as http, session.request_errors(url, "an HTTP server"):
             response = http.get(params["url"], verify=verify, timeout=params["timeout"], stream=True)
             response.close()
     except FleetError as error:

@@ -66,11 +66,11 @@ created:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import copy_users
 
-SPEC = spec(meta_dir=FOLDERS["meta_dir"], users={"type": "list", "elements": "str"})
+SPEC = spec(meta_dir=DIRECTORY_OPTIONS["meta_dir"], users={"type": "list", "elements": "str"})
 
 
 def main():

@@ -101,13 +101,13 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import (
     Conversion,
     rehearse,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -118,16 +118,16 @@ except ImportError:  # Python 2.7 on the node has no typing
 def convert_shards(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     work = Conversion(params, run_command)
-    result = {"changed": False, "kept": plain(work.kept), "shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": []}
+    result = {"changed": False, "kept": path_text(work.kept), "shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": []}
     if params["state"] == "rehearsed":
         return dict(result, **({} if check_mode else rehearse(params, run_command, time.sleep)))
-    meta = os.path.realpath(local(params["meta_dir"]))
+    meta = os.path.realpath(os_path(params["meta_dir"]))
     refuse_running(meta, os.path.join(meta, "raft.db"))
     if params["state"] == "restored":
         return dict(result, **_restore(work, check_mode))
     work.refuse()
     if check_mode:
-        due = [plain(place) for place in work.due()]
+        due = [path_text(place) for place in work.due()]
         return dict(result, shards=due, changed=bool(due or work.leftovers()))
     made = work.convert()
     return dict(result, changed=bool(made), **made)
@@ -135,9 +135,9 @@ def convert_shards(params, check_mode):
 
 def _restore(work, check_mode):
     # type: (Conversion, bool) -> Dict[str, Any]
-    back = [plain(place) for place in work.undoable()]
+    back = [path_text(place) for place in work.undoable()]
     stay = [] if check_mode else work.undo()
-    notes = ["{0} stays in the format tsm1: it was written to since".format(plain(place)) for place in stay]
+    notes = ["{0} stays in the format tsm1: it was written to since".format(path_text(place)) for place in stay]
     return {"changed": bool(back), "shards": back, "notes": notes}
 
 
@@ -148,7 +148,7 @@ def main():
         "program": {"type": "path", "default": "/usr/bin/influx_tsm"},
         "scratch": {"type": "path", "default": "/var/lib/dbfleet/rehearsal"},
     }
-    module = AnsibleModule(argument_spec=dict(arguments, **FOLDERS), supports_check_mode=True)
+    module = AnsibleModule(argument_spec=dict(arguments, **DIRECTORY_OPTIONS), supports_check_mode=True)
     run(module, lambda: convert_shards(module.params, module.check_mode))
 
 

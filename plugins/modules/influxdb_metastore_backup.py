@@ -125,10 +125,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 
 ARGUMENTS = dict(
-    FOLDERS,
+    DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
     expect={"type": "dict", "required": True},
     shards={"type": "list", "elements": "dict", "required": True},

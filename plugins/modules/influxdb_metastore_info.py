@@ -170,9 +170,9 @@ counts:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import counts, load
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.stored_metadata import as_shown
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.stored_metadata import to_api_metadata
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -183,8 +183,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 def info(path):
     # type: (str) -> Dict[str, Any]
     """Return the result of the module."""
-    found = load(local(path))
-    return dict(found, counts=counts(found), metadata=as_shown(found), changed=False)
+    found = load(os_path(path))
+    return dict(found, counts=counts(found), metadata=to_api_metadata(found), changed=False)
 
 
 def main():

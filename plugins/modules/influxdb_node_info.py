@@ -93,7 +93,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS, survey
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -111,7 +111,7 @@ def look(options, uid):
 def folders(options, service):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     """Return what influxdb_shard_info returns, {} where it would fail."""
-    asked = {name: options[name] for name in list(FOLDERS) + ["state_dir"]}  # type: Dict[str, Any]
+    asked = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
     try:
         return survey(dict(asked, user=service["user"], group=None, process=service["pid"]))
     except FleetError:
@@ -122,7 +122,7 @@ def main():
     # type: () -> None
     module = AnsibleModule(
         argument_spec=dict(
-            FOLDERS,
+            DIRECTORY_OPTIONS,
             package={"type": "str", "default": "influxdb"},
             program={"type": "str", "default": "influxd"},
             service={"type": "str", "default": "influxdb"},

@@ -186,7 +186,7 @@ disk:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS, survey
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
 
 def main():
@@ -197,7 +197,7 @@ def main():
         "group": {"type": "str"},
         "process": {"type": "int"},
     }
-    module = AnsibleModule(argument_spec=dict(arguments, **FOLDERS), supports_check_mode=True)
+    module = AnsibleModule(argument_spec=dict(arguments, **DIRECTORY_OPTIONS), supports_check_mode=True)
     run(module, lambda: survey(module.params))
 
 

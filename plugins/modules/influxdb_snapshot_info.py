@@ -90,8 +90,8 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, placement, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 
@@ -100,12 +100,12 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ARGUMENTS = dict(FOLDERS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False})
+ARGUMENTS = dict(DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False})
 
 
 def describe(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    dirs, backup_dir = snapshot.directories(params), local(params["backup_dir"])
+    dirs, backup_dir = snapshot.directories(params), os_path(params["backup_dir"])
     restore, problem = Restore(dirs, backup_dir, params["check_restore"]), ""
     try:
         restore.refuse_undo()

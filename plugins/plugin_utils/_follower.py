@@ -32,7 +32,7 @@ class FollowingAction(ActionBase):
             self._connection.reset()
 
 
-def driven() -> bool:
+def playbook_alive() -> bool:
     """Return whether ansible-playbook, which forked this worker, is alive.
 
     An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the pipe that it
@@ -42,7 +42,7 @@ def driven() -> bool:
     return parent is None or os.getppid() == parent.pid
 
 
-class Connected:
+class Reconnecting:
     """Calls a module and reconnects as needed, until ansible-playbook is killed. say reports disconnects and reconnects."""
 
     goes_on: ClassVar[str]

@@ -25,7 +25,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import driven
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ssh_routes import Routes
 
 Answer = dict[str, Any]
@@ -34,14 +34,14 @@ QUIET = 4.0
 """Minimum seconds between progress lines."""
 
 
-class AskingAction(NormalAction):
+class ApiAction(NormalAction):
     """Runs an API module in the process of its task if possible, otherwise as Ansible normally does."""
 
     module: ModuleType
     """A module with SPEC, the arguments of AnsibleModule, and answer(params, check_mode)."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        in_process = is_possible(self, task_vars or {})
+        in_process = can_run_in_process(self, task_vars or {})
         with routed(self, task_vars or {}, in_process):
             if in_process:
                 return execute(self._module_for(task_vars or {}), self._task.args, self._task.check_mode)
@@ -52,7 +52,7 @@ class AskingAction(NormalAction):
         return self.module
 
 
-class TellingAction(AskingAction):
+class ProgressAction(ApiAction):
     """Runs a slow API module, displays its progress, and stops if ansible-playbook is killed.
 
     Its answer(params, check_mode, tell) gives tell the progress every few seconds.
@@ -71,7 +71,7 @@ class TellingAction(AskingAction):
         said = [time.monotonic() - QUIET]
 
         def tell(progress: Answer) -> None:
-            if not driven():
+            if not playbook_alive():
                 raise AnsibleActionFail("ansible-playbook was ended")
             if time.monotonic() - said[0] >= QUIET:
                 said[0] = time.monotonic()
@@ -111,7 +111,7 @@ def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> I
         task.environment = environment
 
 
-def is_possible(action: ActionBase, task_vars: dict[str, Any]) -> bool:
+def can_run_in_process(action: ActionBase, task_vars: dict[str, Any]) -> bool:
     """Return whether the module would run on the controller, as the same user and with the same Python."""
     task = action._task
     delegated = task_vars.get("ansible_delegated_vars", {}).get(task.delegate_to, task_vars)

@@ -27,7 +27,7 @@ from ansible.playbook.play_context import PlayContext
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import relay, routing
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
@@ -162,7 +162,7 @@ class Routes:
             return False
         if len(machines) > 1 and (self._hosts.count(host) > 1 or owner is not self._own):
             raise FleetError(
-                f"The API address {host} is ambiguous: {some(sorted(machines.values()))} share it",
+                f"The API address {host} is ambiguous: {name_list(sorted(machines.values()))} share it",
                 remedy="set cloudant_db_host, cloudant_new_host or influxdb_enterprise_host to each node's inventory name",
                 reason="unreachable",
             )

@@ -53,7 +53,7 @@ def decode(data: bytes) -> str:
     return data.decode(_ENCODINGS.get(data[:2], "utf-8"), "replace")
 
 
-def slurped(result: Mapping[str, Any], path: str) -> str:
+def slurp_text(result: Mapping[str, Any], path: str) -> str:
     """Return the text of a file of a node. result is that of slurp, failed or not."""
     if "content" not in result:
         raise FleetError(f"{path} cannot be read: {result.get('msg') or 'no reason was given'}")
@@ -101,12 +101,12 @@ def _toml(text: str) -> str:
     return _ZEROS.sub(r"\g<before>", text)
 
 
-def plain(value: Any) -> Any:
+def unwrap(value: Any) -> Any:
     """Return the plain Python value of a TOML item."""
     return value.unwrap() if hasattr(value, "unwrap") else value
 
 
-def written(value: Any) -> str:
+def source_text(value: Any) -> str:
     """Return a value as its author wrote it."""
     return str((value if hasattr(value, "as_string") else tomlkit.item(value)).as_string())
 
@@ -131,7 +131,7 @@ class Section:
     commented: bool = False
 
 
-class Sheet:
+class TomlEditor:
     """A TOML text that can be filled in: values go beside the commented sample of their key, and nothing else moves."""
 
     def __init__(self, text: str) -> None:

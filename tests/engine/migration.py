@@ -59,7 +59,7 @@ class Migration:
         return {**defaults, **dirs, **own, **options}
 
     def metadata(self, passwords=None, write_limits=False):
-        stored = stored_metadata.as_shown(metastore.load(str(self.source.meta_dir / "meta.db")))
+        stored = stored_metadata.to_api_metadata(metastore.load(str(self.source.meta_dir / "meta.db")))
         params = {"metadata": stored, "replication": 2, "passwords": passwords or {}, "continuous_queries": True}
         client = connect(self.params(host=self.target.host, port=self.target.port))
         return metadata_copy.copy_metadata({**params, "write_limits": write_limits}, client, False)

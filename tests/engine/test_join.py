@@ -44,7 +44,7 @@ class Host:
     """After a kill it reboots, which starts whichever product is installed. Each start checks that the files are that product's."""
 
     name = "join-test"
-    hold = release = reload = be_patient = reset_start_timeout = brought = nothing
+    hold = release = reload = extend_start_timeout = reset_start_timeout = brought = nothing
 
     def __init__(self, root):
         self.root, self.countdown = root, None

@@ -13,7 +13,7 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.leftovers import walk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)
@@ -25,7 +25,7 @@ def used_paths(directories, proc="/proc"):
     # type: (List[str], str) -> Dict[str, str]
     """Return how each path is used: by a process, as a mount point, or as live data of the service."""
     used = {}  # type: Dict[str, str]
-    for pid in filter(str.isdigit, listed(proc)):
+    for pid in filter(str.isdigit, list_dir(proc)):
         used.update(dict.fromkeys(_of_process(os.path.join(proc, pid)), "is in use by process " + pid))
     used.update(dict.fromkeys(procfs.mounts(os.path.join(proc, "mounts")), "is a mount point"))
     for directory in map(os.path.realpath, directories):
@@ -38,7 +38,7 @@ def reason(root, used):
     # type: (str, Dict[str, str]) -> str
     """Return why nothing at or below root may be removed, or ""."""
     below = [path for path in used if (path + os.sep).startswith(root + os.sep)]
-    return "{0} {1}".format(plain(min(below)), used[min(below)]) if below else ""
+    return "{0} {1}".format(path_text(min(below)), used[min(below)]) if below else ""
 
 
 def _of_process(process):

@@ -14,7 +14,7 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import KEPT, Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.placement import SNAPSHOTS_SUFFIX
@@ -47,7 +47,7 @@ class Item(object):
 def children(path):
     # type: (str) -> List[str]
     """Return the entries of a directory; none for a file or a symbolic link."""
-    return [os.path.join(path, name) for name in listed(path)] if _is_directory(path) else []
+    return [os.path.join(path, name) for name in list_dir(path)] if _is_directory(path) else []
 
 
 def walk(path):
@@ -79,7 +79,7 @@ def service_directories(backup):
         if parent.endswith(SNAPSHOTS_SUFFIX):
             found.append(parent[: -len(SNAPSHOTS_SUFFIX)])
     found += [one["path"] for one in read_json(os.path.join(backup, "join.json")).get("directories", {}).values()]
-    return {local(path) for path in found}
+    return {os_path(path) for path in found}
 
 
 def find(state_dir, directories):
@@ -138,7 +138,7 @@ def _is_derived(unit):
     """Return whether a unit holds only indexes, which the server rebuilds from its data."""
     if not _is_directory(unit) or any(path.endswith((".tsm", ".wal")) and os.path.getsize(path) for path in walk(unit)):
         return False
-    return bool(_SERIES.match(os.path.basename(unit))) or all(_DERIVED.match(name) for name in listed(unit))
+    return bool(_SERIES.match(os.path.basename(unit))) or all(_DERIVED.match(name) for name in list_dir(unit))
 
 
 def _named(directory, pattern):

@@ -19,8 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -35,9 +35,9 @@ def clean(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of node_cleanup. Raises FleetError, with that result, if the node still needs its backups."""
     for path in [params["state_dir"]] + params["data_dirs"]:
-        if not os.path.isabs(path) or os.path.realpath(local(path)) == os.sep:
+        if not os.path.isabs(path) or os.path.realpath(os_path(path)) == os.sep:
             raise FleetError("'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path")
-    state_dir = os.path.realpath(local(params["state_dir"]))
+    state_dir = os.path.realpath(os_path(params["state_dir"]))
     if not os.path.isdir(state_dir):
         return _result([], [], [])
     try:
@@ -63,7 +63,7 @@ def _exclusive(state_dir):
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except EnvironmentError:
-            raise FleetError("Another run is using {0}".format(plain(state_dir)), remedy="wait for it to end", reason="blocked")
+            raise FleetError("Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked")
         yield
     finally:
         os.close(descriptor)
@@ -78,7 +78,7 @@ def _clean(state_dir, params, check_mode):
     # A rollback needs the backup, the snapshot and the staged package; losing any of them ends it.
     backups = leftovers.backups(state_dir) if removable else []
     intact = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
-    changes = [plain(os.path.basename(backup)) for backup in intact if "~" not in os.path.basename(backup)]
+    changes = [path_text(os.path.basename(backup)) for backup in intact if "~" not in os.path.basename(backup)]
     result = _result(removable, [item for item in items if item.kept], changes)
     reasons = blockers.find(state_dir, params["accept"])
     if reasons:
@@ -94,7 +94,7 @@ def _clean(state_dir, params, check_mode):
 def _service_directories(state_dir, given):
     # type: (str, List[str]) -> List[str]
     """Return the live directories. One that is a symbolic link appears twice: leftovers may be beside the link or its target."""
-    paths = {local(path) for path in given + read_json(os.path.join(state_dir, RECORD)).get("directories", [])}
+    paths = {os_path(path) for path in given + read_json(os.path.join(state_dir, RECORD)).get("directories", [])}
     paths = paths.union(*map(leftovers.service_directories, leftovers.backups(state_dir)))
     split = [os.path.split(os.path.normpath(path)) for path in paths if os.path.isabs(path)]
     paths = {os.path.join(os.path.realpath(parent), name) for parent, name in split if name}
@@ -107,7 +107,7 @@ def _decide(items, state_dir, used, remove_newer_data):
     is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in (journal.NAME, "swap.json", RECORD))
     for item in items:
         if not is_state_dir:
-            item.kept = "no change is recorded in {0}".format(plain(state_dir))
+            item.kept = "no change is recorded in {0}".format(path_text(state_dir))
         item.kept = item.kept or in_use.reason(item.path, used)
         if item.kind == leftovers.NEWER_DATA and not remove_newer_data:
             item.kept = item.kept or "a rollback moved this data aside, and it may exist nowhere else"
@@ -140,7 +140,7 @@ def _measure(item, links):
             links[info.st_dev, info.st_ino] += 1
         if info.st_nlink in (1, links[info.st_dev, info.st_ino]):
             freed += info.st_blocks * 512
-    return {"kind": item.kind, "path": plain(item.path), "bytes": apparent, "freed_bytes": freed}
+    return {"kind": item.kind, "path": path_text(item.path), "bytes": apparent, "freed_bytes": freed}
 
 
 def _record(state_dir, changes, directories, backups):
@@ -148,7 +148,7 @@ def _record(state_dir, changes, directories, backups):
     """Withdraw the backups before the first file goes, so that no rollback starts on half of one."""
     path = os.path.join(state_dir, RECORD)
     known = read_json(path).get("changes", [])
-    write_json(path, {"changes": sorted(set(known + changes)), "directories": [plain(one) for one in directories]}, durable=True)
+    write_json(path, {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]}, durable=True)
     for backup in backups:
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
 
@@ -165,16 +165,16 @@ def _remove(items, backups):
             remove_entry(backup)
         else:
             # The next attempt renames a backup that has this directory, and deletes any other (copies.make_room).
-            make_folder(os.path.join(backup, "swap"))
+            make_dir(os.path.join(backup, "swap"))
 
 
 def _has_content(path):
     # type: (str) -> bool
-    return not os.path.isdir(path) or bool(listed(path))
+    return not os.path.isdir(path) or bool(list_dir(path))
 
 
 def _remove_empty_parents(path, root):
     # type: (str, str) -> None
-    while path != root and not listed(os.path.dirname(path)):
+    while path != root and not list_dir(os.path.dirname(path)):
         path = os.path.dirname(path)
         os.rmdir(path)

@@ -12,7 +12,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, leftovers, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
 try:
@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 def summarize(state_dir, accept):
     # type: (str, List[str]) -> Dict[str, Any]
     """Return the result of node_state_info."""
-    state_dir = os.path.realpath(local(state_dir))
+    state_dir = os.path.realpath(os_path(state_dir))
     staged = [read_json(path + ".json") for path in leftovers.children(os.path.join(state_dir, "stage"))]
     try:
         space = removal.usage(state_dir)

@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import co
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_samples import ViewSampler
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 
 try:
     from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
@@ -42,7 +42,7 @@ class Baseline(object):
         serving = now["up"]["status"] != "maintenance_mode"
         if not serving and os.path.exists(self._shards_file):
             return {"changed": False, "complete": True}
-        make_folder(self._params["state_dir"])
+        make_dir(self._params["state_dir"])
         if serving:
             remove_entry(self._shards_file)
             if self._params["views"]:

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, remove_file, sync_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, remove_file, sync_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import (
     Process,
     Processes,
@@ -137,7 +137,7 @@ class Host(object):
                 os.fchmod(stream.fileno(), owner[2])
             os.fsync(stream.fileno())
         os.rename(path + NEW, path)
-        sync_folder(os.path.dirname(path))
+        sync_path(os.path.dirname(path))
 
     def link(self, target, path):
         # type: (str, str) -> None

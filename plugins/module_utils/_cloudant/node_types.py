@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import script_environment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -248,7 +248,7 @@ class BalancerNode(_Node):
         result = self._host.query(["haproxy", "-c", "-f", path], script_environment("haproxy", self._host.path("")))
         if result.rc != 0:
             raise FleetError(
-                "HAProxy rejects {0}, and runs with what CAST has made: {1}".format(path, said(result)),
+                "HAProxy rejects {0}, and runs with what CAST has made: {1}".format(path, failure_text(result)),
                 "a configuration that the new version can be started with",
                 "make {0} what it has to be; then it stays as it is".format(self._place(HAPROXY + "/haproxy.cfg", False)),
                 reason="haproxy",

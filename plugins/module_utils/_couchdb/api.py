@@ -109,7 +109,7 @@ class Api(object):
         # type: (str) -> Iterator[bytes]
         """Yield the body in pieces."""
         body = self.stream(path)
-        with session.explained(self.url, SERVER):
+        with session.request_errors(self.url, SERVER):
             chunk = body.read(CHUNK)
             while chunk:
                 yield chunk
@@ -188,4 +188,4 @@ class Api(object):
     def _parsing(self, request):
         # type: (str) -> Any
         remedy = "check that host and port are those of a node of CouchDB or Cloudant Local"
-        return connection.understood(self.url, request, "JSON of CouchDB", remedy)
+        return connection.parsing(self.url, request, "JSON of CouchDB", remedy)

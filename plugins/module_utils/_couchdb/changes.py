@@ -40,7 +40,7 @@ def follow(client, database, since, retries, pause=time.sleep):
     left = retries
     while True:
         try:
-            with session.explained(client.url, "the complete changes feed of {0}".format(database)):
+            with session.request_errors(client.url, "the complete changes feed of {0}".format(database)):
                 for rows, sequence, is_end in read(client.changes(database, since), PIECE):
                     if sequence is not None:
                         left, since = retries, sequence

@@ -11,7 +11,7 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 
 try:
@@ -56,7 +56,7 @@ def _ask(client, target):
         membership = found.pop("membership")
         return dict(found, **membership)
 
-    return connection.asked(target, answer)
+    return connection.query_server(target, answer)
 
 
 def names(reached):
@@ -107,7 +107,7 @@ def _called(node):
 
 def _list(found):
     # type: (Iterable[str]) -> str
-    return some(sorted(found)) or "none"
+    return name_list(sorted(found)) or "none"
 
 
 def _unreached(node):

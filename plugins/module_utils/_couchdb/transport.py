@@ -56,7 +56,7 @@ class Transport(object):
     def ask(self, method, url, body=None, anonymous=False, headers=None, stream=False):
         # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Answer
         """The answer, whatever its status. body is sent as JSON. stream: if it is 200, the body is left to be read piece by piece."""
-        with http_session.explained(self._url, SERVER):
+        with http_session.request_errors(self._url, SERVER):
             if anonymous or not self._needs_login():
                 return self._send(self._anonymous if anonymous else self._session, method, url, body, headers, stream)
             if not self._logged_in:

@@ -14,7 +14,7 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -85,4 +85,4 @@ def validate(program, start, config):
     secrets = [value for name, value in start.environment.items() if value and SECRET.search(name) and name not in ("PWD", "OLDPWD")]
     for secret in sorted(secrets, key=len, reverse=True):
         output = output.replace(secret, "********")
-    return said(result._replace(out="", err=output))
+    return failure_text(result._replace(out="", err=output))

@@ -48,7 +48,7 @@ def excerpt(lines, count):
     return lines[crashes[-1] :][:count] if crashes else lines[-count:]
 
 
-def complaint(lines):
+def error_line(lines):
     # type: (List[str]) -> str
     """Return the line that explains a failure, or "". The first match counts; later ones are consequences or retries."""
     lines = [line.rstrip() for line in lines if line.strip()]
@@ -64,11 +64,11 @@ def complaint(lines):
     return ""
 
 
-def said(result):
+def failure_text(result):
     # type: (Result) -> str
     """Return the error line of a failed program, or else the end of its output."""
     lines = [line for line in (result.out + result.err).splitlines() if line.strip()]
-    return complaint(lines) or (lines or ["no message"])[-1].strip()[:LONGEST]
+    return error_line(lines) or (lines or ["no message"])[-1].strip()[:LONGEST]
 
 
 def _of_dpkg(lines, number):

@@ -49,7 +49,7 @@ def ownership(path):
     return {"path": path, "uid": info.st_uid, "gid": info.st_gid, "mode": stat.S_IMODE(info.st_mode)}
 
 
-def own_again(wanted):
+def restore_owner(wanted):
     # type: (Dict[str, Any]) -> bool
     """Restore a directory's recorded owner and mode; return whether they had changed.
 
@@ -248,10 +248,10 @@ def sync_tree(path):
         return
     for name in os.listdir(path) if os.path.isdir(path) else []:
         sync_tree(os.path.join(path, name))
-    sync_folder(path)
+    sync_path(path)
 
 
-def sync_folder(path):
+def sync_path(path):
     # type: (str) -> None
     """Flush a file or a directory to disk."""
     descriptor = os.open(path, os.O_RDONLY)

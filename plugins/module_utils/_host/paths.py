@@ -22,19 +22,19 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def local(text):
+def os_path(text):
     # type: (str) -> str
     """Convert a path for the os module. Python 3.6 assumes ASCII in the C locale."""
     return os.fsdecode(to_bytes(text)) if hasattr(os, "fsdecode") else to_bytes(text)
 
 
-def plain(path):
+def path_text(path):
     # type: (str) -> str
     """Convert a path from the os module to text, in any locale."""
     return to_native(to_bytes(path))
 
 
-def listed(directory):
+def list_dir(directory):
     # type: (str) -> List[str]
     try:
         return sorted(os.listdir(directory))
@@ -58,7 +58,7 @@ def status(path, follow):
 def unreadable(path, error):
     # type: (str, EnvironmentError) -> FleetError
     return FleetError(
-        "{0} cannot be read: {1}".format(plain(path), error.strerror),
+        "{0} cannot be read: {1}".format(path_text(path), error.strerror),
         "a path that can be read",
         "run as root, and check the disk below it",
     )
@@ -76,7 +76,7 @@ def move_aside(path, directory):
         number += 1
         place = "{0}-{1}".format(wanted, number)
     shutil.move(path, place)
-    return plain(place)
+    return path_text(place)
 
 
 def free_space(path):

@@ -121,14 +121,14 @@ class Systemd(object):
             raise FleetError("systemctl daemon-reload failed: {0}".format(result.err.strip()))
         self._run(["systemctl", "reset-failed", self.name])
 
-    def be_patient(self, seconds):
+    def extend_start_timeout(self, seconds):
         # type: (float) -> None
         """Extend the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a slow start."""
         _write_drop_in(self._drop_ins, PATIENCE, START_LIMIT.format(seconds))
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
-        """Undo be_patient(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
+        """Undo extend_start_timeout(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
         self._take_out(PATIENCE)
         shown = self._run(["systemctl", "show", "-p", "Type", "-p", "TimeoutStartUSec", self.name]).out.splitlines()
         unit = dict(line.partition("=")[::2] for line in shown)
@@ -248,13 +248,13 @@ class Sysv(object):
         # type: () -> None
         """Scripts are read again each time."""
 
-    def be_patient(self, seconds):
+    def extend_start_timeout(self, seconds):
         # type: (float) -> None
         """Init scripts have no start timeout."""
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
-        """See be_patient."""
+        """See extend_start_timeout."""
         return ""
 
     def hold(self):

@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def make_folder(path):
+def make_dir(path):
     # type: (str) -> None
     if not os.path.isdir(path):
         os.makedirs(path, 0o700)

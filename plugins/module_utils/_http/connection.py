@@ -78,7 +78,7 @@ def target(params, server):
     return dict(params, **dict(server, port=server["port"] or params["port"]))
 
 
-def asked(params, answer):
+def query_server(params, answer):
     # type: (Dict[str, Any], Callable[[], Dict[str, Any]]) -> Dict[str, Any]
     """Return one server's response, or the error that prevented it."""
     server = {"host": params["host"], "port": params["port"], "reached": False, "error": None, "reason": None}
@@ -132,7 +132,7 @@ def unreachable(url, words, server):
     )
 
 
-def last_words(error):
+def root_cause(error):
     # type: (Exception) -> str
     """Return the root cause in an exception of requests, such as "[Errno 111] Connection refused"."""
     text = str(error)
@@ -151,7 +151,7 @@ def error_text(content):
 
 
 @contextlib.contextmanager
-def understood(url, question, expected, remedy):
+def parsing(url, question, expected, remedy):
     # type: (str, str, str, str) -> Iterator[None]
     """Convert errors from parsing an unexpected response to FleetError."""
     try:

@@ -95,7 +95,7 @@ def verification(params):
 
 
 @contextlib.contextmanager
-def explained(url, server):
+def request_errors(url, server):
     # type: (str, str) -> Iterator[None]
     """Convert exceptions of requests to FleetError. They hold no credentials, which are never in the URL."""
     try:
@@ -103,7 +103,7 @@ def explained(url, server):
     except TLS_ERRORS as error:
         raise connection.untrusted(url, str(error))
     except NETWORK_ERRORS as error:
-        raise connection.unreachable(url, connection.last_words(error), server)
+        raise connection.unreachable(url, connection.root_cause(error), server)
 
 
 def is_retryable(error):

@@ -280,7 +280,7 @@ def _explained(url):
     # type: (str) -> Iterator[None]
     """Translate the library's exceptions. They contain no credentials, because the URL has none."""
     try:
-        with session.explained(url, "an InfluxDB server"):
+        with session.request_errors(url, "an InfluxDB server"):
             yield
     except InfluxDBClientError as error:
         raise _rejected(url, error.code, connection.error_text(error.content))

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, move_aside, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import shards_on_disk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import load, shards_of
@@ -73,7 +73,7 @@ class Shards(DataChange):
             note(
                 "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
                 "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback".format(
-                    plural(len(made["shards"]), "shard"), plural(made["points"], "point"), plain(self.conversion.kept), **made
+                    plural(len(made["shards"]), "shard"), plural(made["points"], "point"), path_text(self.conversion.kept), **made
                 )
             )
         return bool(made)
@@ -87,7 +87,7 @@ class Shards(DataChange):
         if stay:
             note(
                 "{0} left as tsm1 because of later writes or deletes; the original files are "
-                "in {1}".format(plural(len(stay), "shard"), plain(self.conversion.kept))
+                "in {1}".format(plural(len(stay), "shard"), path_text(self.conversion.kept))
             )
         return True
 
@@ -103,7 +103,7 @@ class Metastore(DataChange):
         self.folder = folder
         self.run_command = run_command
         self.clock = clock
-        self.meta = os.path.realpath(local(params["meta_dir"]))
+        self.meta = os.path.realpath(os_path(params["meta_dir"]))
 
     def needs_copy(self):
         # type: () -> bool
@@ -128,12 +128,12 @@ class Metastore(DataChange):
         """Move aside the shards that the old metastore lacks. The old version would reuse their ids and serve their contents."""
         if not self.needs_copy():
             return False
-        folders = [local(self.params[name]) for name in ("data_dir", "wal_dir")]
-        unknown = shards_on_disk(folders) - shards_of(load(local(self.params["backup"])), deleted=True)
+        folders = [os_path(self.params[name]) for name in ("data_dir", "wal_dir")]
+        unknown = shards_on_disk(folders) - shards_of(load(os_path(self.params["backup"])), deleted=True)
         moved = []
         for folder in folders:
             for database, policy, number in sorted(unknown):
-                shard = os.path.join(folder, local(database), local(policy), str(number))
+                shard = os.path.join(folder, os_path(database), os_path(policy), str(number))
                 if os.path.lexists(shard):
                     moved.append(move_aside(shard, folder))
         if moved:

@@ -21,7 +21,7 @@ import tempfile
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
@@ -147,7 +147,7 @@ def _startup_error(program, config, environ, log, owner, limit, clock, sleep):
         while not IS_UP.search(read_text(log)):
             if process.poll() is not None:
                 lines = read_text(log).splitlines()
-                return complaint(lines) or "".join(lines[-1:]) or "exit code {0}".format(process.returncode)
+                return error_line(lines) or "".join(lines[-1:]) or "exit code {0}".format(process.returncode)
             if clock() >= deadline:
                 return "it was not up after {0} seconds".format(limit)
             sleep(PAUSE)

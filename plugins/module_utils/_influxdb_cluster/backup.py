@@ -14,9 +14,14 @@ __metaclass__ = type
 import gzip
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, listed, local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
+    free_space,
+    list_dir,
+    os_path,
+    path_text,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
     broken,
     digest,
@@ -47,7 +52,7 @@ SPARE = 64 << 20
 def backup(params, meta, run_command, clock, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Found
     """Return the result of influxdb_cluster_backup. meta: the MetaNode to ask; clock: seconds since 1970."""
-    dest = local(params["dest"])
+    dest = os_path(params["dest"])
     kept = prove(dest) if params["verify_only"] else read_marker(dest, KIND)
     if kept:
         return _result(False, dest, kept)
@@ -69,8 +74,8 @@ def _result(changed, dest, kept):
     found = kept or {"files": {}}
     return {
         "changed": changed,
-        "path": plain(dest),
-        "manifest": plain(os.path.join(dest, local(found["manifest"]))) if kept else None,
+        "path": path_text(dest),
+        "manifest": path_text(os.path.join(dest, os_path(found["manifest"]))) if kept else None,
         "databases": found.get("databases", []),
         "shards": found.get("shards", 0),
         "bytes": sum(file["bytes"] for file in found["files"].values()),
@@ -86,7 +91,7 @@ def _refuse_full_disk(dest, written):
     free = free_space(dest)["free"]
     if free < needed + SPARE:
         raise FleetError(
-            "{0} has {1} MiB free".format(plain(dest), free >> 20),
+            "{0} has {1} MiB free".format(path_text(dest), free >> 20),
             "{0} MiB for the data of the cluster".format((needed + SPARE) >> 20),
             "choose a directory with more disk space, on another disk or another meta node",
             reason="disk",
@@ -98,16 +103,18 @@ def _taken(dest, program, meta, written, now):
     """Take the backup and return the marker's content."""
     make_empty(dest)
     result = program.run(dest, "a backup of the whole cluster", "check that every data node is up and the disk is not full, and run again")
-    if not any(name.endswith(".manifest") for name in listed(dest)):
+    if not any(name.endswith(".manifest") for name in list_dir(dest)):
         raise FleetError(
-            "influxd-ctl ended without an error and left no backup: {0}".format(said(result)), "a manifest", "see the log of the meta node"
+            "influxd-ctl ended without an error and left no backup: {0}".format(failure_text(result)),
+            "a manifest",
+            "see the log of the meta node",
         )
     found = prove(dest)
     left = {shard["id"] for shard in meta.shards()}
     written = [shard for shard in written if shard["id"] in left]  # Others were dropped or expired meanwhile.
     missing = ["{id} ({database})".format(**shard) for shard in written if shard["id"] not in found["numbers"]]
     if missing:
-        raise broken(dest, "it lacks the points of shards that the cluster has: {0}".format(some(missing)))
+        raise broken(dest, "it lacks the points of shards that the cluster has: {0}".format(name_list(missing)))
     places = [{key: shard[key] for key in ("database", "retention_policy", "start", "expires")} for shard in written]
     return dict(found, kind=KIND, written=places, strategy=" ".join(program.options), taken_at=now)
 
@@ -128,12 +135,12 @@ def _is_written(owners, silent):
 def prove(dest):
     # type: (str) -> Found
     """Opens everything that the manifest names. numbers: those of the shards with points; files: name -> size and digest."""
-    names = listed(dest)
+    names = list_dir(dest)
     files, shards = read_manifest(dest, names, lambda manifest: _opened(dest, manifest))
-    [manifest] = [plain(name) for name in names if name.endswith(".manifest")]
+    [manifest] = [path_text(name) for name in names if name.endswith(".manifest")]
     return {
         "manifest": manifest,
-        "files": {name: digest(os.path.join(dest, local(name))) for name in files + [manifest]},
+        "files": {name: digest(os.path.join(dest, os_path(name))) for name in files + [manifest]},
         "databases": sorted(set(shards.values())),
         "shards": len(shards),
         "numbers": sorted(shards),
@@ -145,7 +152,7 @@ def _opened(dest, manifest):
     """Return the names of the files, and the database of each shard with points."""
     if manifest["limited"]:
         raise broken(dest, "it covers only part of the cluster")
-    meta = os.path.join(dest, local(manifest["meta"]["fileName"]))
+    meta = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
     if not os.path.isfile(meta) or os.path.getsize(meta) < max(manifest["meta"]["size"], 1):
         raise broken(meta, "it is missing or cut off")
     entries = manifest["files"] or []
@@ -159,7 +166,7 @@ def _members(dest, entry):
 
     One that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual).
     """
-    path = os.path.join(dest, local(entry["fileName"]))
+    path = os.path.join(dest, os_path(entry["fileName"]))
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     members = read_tar(path, gzip.open)[0] if entry["size"] else []

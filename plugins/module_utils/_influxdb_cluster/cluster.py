@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 
@@ -83,7 +83,7 @@ def find_leader(params, connect):
     """Return the leader's client, its status, and the status of every meta node."""
     targets = connection.targets(params, "meta_nodes")
     clients = [connect(target) for target in targets]
-    nodes = [connection.asked(target, client.status) for client, target in zip(clients, targets)]
+    nodes = [connection.query_server(target, client.status) for client, target in zip(clients, targets)]
     leader = _leading(nodes)
     return clients[nodes.index(leader)], leader, nodes
 
@@ -139,9 +139,9 @@ def _member_problems(nodes, leader, members):
             ).format(
                 node["raft_address"],
                 node["leader"] or "nobody",
-                some(node["peers"]) or "none",
+                name_list(node["peers"]) or "none",
                 leader["leader"],
-                some(leader["peers"]),
+                name_list(leader["peers"]),
             )
             problems.append(_problem("meta-disagrees", message, [node["raft_address"]]))
     known = {member["tcp_address"] for member in members if member["kind"] == "meta"}
@@ -151,14 +151,14 @@ def _member_problems(nodes, leader, members):
             "Raft and the metadata do not have the same meta nodes: {0} only in one of them. "
             "What to do: remove a meta node that is gone permanently (influxd-ctl remove-meta -force), or add it again"
         )
-        problems.append(_problem("peers-differ", message.format(some(sorted(differing))), differing))
+        problems.append(_problem("peers-differ", message.format(name_list(sorted(differing))), differing))
     silent = [member["address"] for member in members if not member["version"]]
     if silent:
         message = (
             "Members that report no version: {0}. They are down, or have been up for less than a minute. "
             "What to do: start them, or wait"
         )
-        problems.append(_problem("member-silent", message.format(some(sorted(silent))), silent))
+        problems.append(_problem("member-silent", message.format(name_list(sorted(silent))), silent))
     return problems
 
 
@@ -185,7 +185,7 @@ def _shard_problems(shards, data_node_count):
     ):
         if chosen:
             databases = {shard["database"] for shard in chosen}
-            message = "{0} of {1} shards, in {2}, {3}".format(len(chosen), len(shards), some(sorted(databases)), words)
+            message = "{0} of {1} shards, in {2}, {3}".format(len(chosen), len(shards), name_list(sorted(databases)), words)
             owners = {owner["address"] for shard in chosen for owner in shard["owners"]}
             problems.append(_problem(name, message, owners, databases))
     return problems

@@ -81,7 +81,7 @@ class DataNodes(object):
         if response.status_code != 200:
             reason = "credentials" if response.status_code in (401, 403) else "server"
             raise FleetError("{0} returned status {1}".format(response.url, response.status_code), reason=reason)
-        with connection.understood(address, "GET /debug/vars", "InfluxDB statistics", "check data_nodes"):
+        with connection.parsing(address, "GET /debug/vars", "InfluxDB statistics", "check data_nodes"):
             rows = [row for row in response.json().values() if isinstance(row, dict) and "name" in row]
             if not rows:
                 raise ValueError("no statistics")
@@ -92,7 +92,7 @@ class DataNodes(object):
         target = self._target(address)
         url = connection.base_url(target)
         auth = (to_bytes(target["username"]), to_bytes(target["password"] or "")) if target["username"] else None
-        with session.new_session() as http, session.explained(url, "a data node"):
+        with session.new_session() as http, session.request_errors(url, "a data node"):
             return http.get(url + path, auth=auth, verify=session.verification(target), timeout=target["timeout"], allow_redirects=False)
 
     def _target(self, address):

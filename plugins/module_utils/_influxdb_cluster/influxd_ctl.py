@@ -14,8 +14,8 @@ __metaclass__ = type
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
 
@@ -59,7 +59,7 @@ class InfluxdCtl(object):
         options = OPTION.findall(result.out + result.err)
         if "db" not in options:
             raise FleetError(
-                "{0} has no command {1}: {2}".format(params["program"], command, said(result)),
+                "{0} has no command {1}: {2}".format(params["program"], command, failure_text(result)),
                 "that of InfluxDB Enterprise 1.1 or later",
                 "correct program; of InfluxDB Cluster, which has no backups, export the data with influx_inspect on each data node",
                 reason="no-command",
@@ -79,7 +79,7 @@ class InfluxdCtl(object):
             raise FleetError(
                 "The meta nodes ask for a password, and influxd-ctl takes it on its command line only, where all users of this host see it",
                 "meta nodes with auth-enabled = false in [meta]",
-                "where you accept that, run it manually; the directory of a backup has to exist: {0}".format(plain(" ".join(by_hand))),
+                "where you accept that, run it manually; the directory of a backup has to exist: {0}".format(path_text(" ".join(by_hand))),
                 reason="credentials",
             )
         if not status["leader"]:

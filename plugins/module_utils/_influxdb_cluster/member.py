@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL, find_leader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
@@ -131,7 +131,7 @@ def _require_empty(nodes, address, force):
     if shards:
         databases = sorted({shard["tags"]["database"] for shard in shards})
         raise FleetError(
-            "{0} already has {1} shards, in {2}".format(address, len(shards), some(databases)),
+            "{0} already has {1} shards, in {2}".format(address, len(shards), name_list(databases)),
             "an empty node, because its shard ids would collide with the cluster's and mix databases",
             "stop the node, move its meta, data and wal directories aside, and start it again; influxdb_transfer can import them later",
             reason="node-not-empty",

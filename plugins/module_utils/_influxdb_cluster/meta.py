@@ -110,7 +110,7 @@ class MetaNode(object):
     def _exchange(self, method, path, form):
         # type: (str, str, Optional[Dict[str, str]]) -> Tuple[int, str]
         """Status and body of any answer."""
-        with http_session.explained(self.url, SERVER):
+        with http_session.request_errors(self.url, SERVER):
             response = self._session.request(
                 method, self.url + path, data=form, headers=self._token(), timeout=self._params["timeout"], allow_redirects=False
             )
@@ -136,7 +136,7 @@ class MetaNode(object):
     def _understood(self, path):
         # type: (str) -> Any
         remedy = "check that host and port are those of a meta node; a data node has none of this"
-        return connection.understood(self.url, "GET " + path, "JSON of a meta node", remedy)
+        return connection.parsing(self.url, "GET " + path, "JSON of a meta node", remedy)
 
 
 def local_meta_node(params):

@@ -15,7 +15,7 @@ import time
 from collections import Counter
 from multiprocessing.pool import ThreadPool
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import (
     INTERNAL,
@@ -157,7 +157,7 @@ class Rebalance(object):
         data_nodes = _data_nodes(cluster)
         unknown = [node for node in data_nodes if self._room and node not in self._room]
         if unknown:
-            raise FleetError("The option room lacks {0}".format(some(unknown)), "all data nodes, or none", "add them", reason="room")
+            raise FleetError("The option room lacks {0}".format(name_list(unknown)), "all data nodes, or none", "add them", reason="room")
         placement = Placement([shard for shard in _own(cluster) if readable(shard)], data_nodes, self._room, self._now())
         placement.complete()
         if self._params["remove"]:
@@ -277,12 +277,12 @@ def _health_problem(cluster):
     if wrong:
         return FleetError(wrong[0], reason="cluster")
     if len(cluster["versions"]) > 1:
-        told = "The members of the cluster have several versions: {0}".format(some(sorted(cluster["versions"])))
+        told = "The members of the cluster have several versions: {0}".format(name_list(sorted(cluster["versions"])))
         return FleetError(told, "one", "finish the upgrade of the cluster first", reason="cluster")
     lost = ["{0} of {1}".format(shard["id"], owner["address"]) for shard in cluster["shards"] for owner in _lost(shard)]
     if lost:
         return FleetError(
-            "Data nodes lack shards of which others have copies: {0}".format(some(lost)),
+            "Data nodes lack shards of which others have copies: {0}".format(name_list(lost)),
             "each copy where the metadata has it",
             "wait if a data node has just started; otherwise restore each with influxdb_cluster_shard (state present), and run again",
             reason="copy-lost",

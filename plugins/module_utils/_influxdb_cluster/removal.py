@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
@@ -67,7 +67,7 @@ def _refuse_last(address, shards):
     if shards:
         numbers, databases = [shard["id"] for shard in shards], sorted({shard["database"] for shard in shards})
         raise FleetError(
-            "{0} has the only readable replica of shards {1}, in {2}".format(address, some(numbers), some(databases)),
+            "{0} has the only readable replica of shards {1}, in {2}".format(address, name_list(numbers), name_list(databases)),
             "another replica of each",
             "start the other owners, or copy the shards to another data node or to the owner that lost them (influxdb_cluster_shard)",
             reason="last-copy",

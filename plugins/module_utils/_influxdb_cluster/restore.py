@@ -12,8 +12,8 @@ import collections
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import read_marker
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
@@ -35,15 +35,15 @@ NOTE = "restored.json"
 def restore(params, meta, run_command, clock, sleep, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool) -> Found
     """Return the result of influxdb_cluster_restore. meta: the MetaNode to ask; clock: seconds since 1970."""
-    folder = local(params["backup"])
+    folder = os_path(params["backup"])
     kept = _proved(folder)
-    manifest = os.path.join(folder, local(kept["manifest"]))
+    manifest = os.path.join(folder, os_path(kept["manifest"]))
     program = InfluxdCtl(params, run_command, "restore")
     program.refuse_unfit(meta, manifest)
     peers = meta.status()["peers"]
     moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(clock()))
     wanted = [shard for shard in kept["written"] if (shard["expires"] or "9") > moment]
-    result = {"manifest": plain(manifest), "databases": sorted({shard["database"] for shard in wanted}), "shards": len(wanted)}
+    result = {"manifest": path_text(manifest), "databases": sorted({shard["database"] for shard in wanted}), "shards": len(wanted)}
     note = read_json(os.path.join(folder, NOTE))
     found = meta.shards()
     if note.get("meta_nodes") == peers and not missing(wanted, found):
@@ -64,7 +64,7 @@ def _proved(folder):
     kept = read_marker(folder, KIND)
     if kept is None:
         raise FleetError(
-            "{0} holds no backup that was verified".format(plain(folder)),
+            "{0} holds no backup that was verified".format(path_text(folder)),
             "the dest of influxdb_cluster_backup",
             "correct backup, or make one with that module",
             reason="no-backup",
@@ -88,7 +88,7 @@ def _refuse_filled(shards):
     databases = {shard["database"] for shard in shards} - {INTERNAL}
     if databases:
         raise FleetError(
-            "The cluster has databases: {0}".format(some(sorted(databases))),
+            "The cluster has databases: {0}".format(name_list(sorted(databases))),
             "an empty cluster, or the one into which just this backup was restored",
             "name another cluster. Drop them only if an interrupted restore left them",
             reason="not-empty",
@@ -100,7 +100,7 @@ def _refuse_silent(members):
     silent = [member["address"] for member in members if member["version"] is None]
     if silent:
         raise FleetError(
-            "Members of the cluster report no version: {0}".format(some(silent)),
+            "Members of the cluster report no version: {0}".format(name_list(silent)),
             "all members up, because a failed restore leaves partial databases",
             "start them, or wait a minute where they were just started",
             reason="member-silent",
@@ -119,7 +119,7 @@ def _wait(wanted, meta, sleep):
         sleep(PAUSE)
     raise FleetError(
         "influxd-ctl ended without an error, and {0} of {1} shards are not in the cluster: {2}".format(
-            len(lost), len(wanted), some(["{0}.{1} from {2}".format(*place) for place in lost])
+            len(lost), len(wanted), name_list(["{0}.{1} from {2}".format(*place) for place in lost])
         ),
         "each with its points on all of its data nodes",
         "see the logs of the data nodes. Drop the databases, and run again",

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
     BILLION,
     format_time,
@@ -45,7 +45,9 @@ def truncate(params, connect, check_mode, now, data_nodes=DataNodes):
         leader.truncate_shards(params["delay"])
         left = [shard["id"] for shard in leader.shards() if shard["id"] in numbers and not shard["truncated"]]
         if left:
-            raise FleetError("Shards {0} were not truncated".format(some(left)), remedy="see the logs of the meta nodes", reason="server")
+            raise FleetError(
+                "Shards {0} were not truncated".format(name_list(left)), remedy="see the logs of the meta nodes", reason="server"
+            )
     return {"changed": bool(current), "shards": numbers}
 
 
@@ -54,7 +56,7 @@ def _refuse_future_points(nodes, shards, cut):
     sources = sorted(set(_written_after(nodes, [shard for shard in shards if shard["database"] != INTERNAL], cut)))
     if sources:
         raise FleetError(
-            "There are points dated after the truncation time {0}, in {1}".format(format_time(cut), some(sources)),
+            "There are points dated after the truncation time {0}, in {1}".format(format_time(cut), name_list(sources)),
             "none, because rewriting such a point after the truncation stores a second value for the same time",
             "do not truncate (influxdb_rebalance_truncate: false), or accept {0} if they are never rewritten".format(ACCEPT_FUTURE),
             reason=ACCEPT_FUTURE,

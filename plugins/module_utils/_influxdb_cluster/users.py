@@ -19,8 +19,8 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
@@ -70,11 +70,13 @@ class UserApi(MetaNode):
 def copy_users(params, check_mode, connect=UserApi):
     # type: (Dict[str, Any], bool, Any) -> Dict[str, Any]
     """Return the result of influxdb_cluster_users."""
-    content = metastore.content_of(os.path.join(local(params["meta_dir"]), "meta.db"))
+    content = metastore.content_of(os.path.join(os_path(params["meta_dir"]), "meta.db"))
     stored = {user["name"]: user for user in metastore.parse_metastore(content)["users"]}
     wanted = set(stored if params["users"] is None else params["users"])
     if wanted - set(stored):
-        raise FleetError("The server has no user {0}".format(some(sorted(wanted - set(stored)))), remedy="correct users", reason="source")
+        raise FleetError(
+            "The server has no user {0}".format(name_list(sorted(wanted - set(stored)))), remedy="correct users", reason="source"
+        )
     leader = find_leader(params, connect)[0]
     if not leader.takes_hashes():
         return {"changed": False, "supported": False, "created": []}
@@ -84,7 +86,9 @@ def copy_users(params, check_mode, connect=UserApi):
             leader.create(name, hashes[name], stored[name]["admin"])
         failed = sorted(wanted - leader.users())
         if failed:
-            raise FleetError("{0} did not create {1}".format(leader.url, some(failed)), remedy="see its log and run again", reason="server")
+            raise FleetError(
+                "{0} did not create {1}".format(leader.url, name_list(failed)), remedy="see its log and run again", reason="server"
+            )
     return {"changed": bool(missing), "supported": True, "created": missing}
 
 

@@ -13,7 +13,7 @@ import itertools
 import os
 from time import sleep
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
@@ -65,7 +65,7 @@ class Period(object):
         # type: (str, str) -> int
         """Return the bytes of a segment that no client of this period wrote."""
         if self._opened:
-            return self._opened["wal"].get(plain(shard), {}).get(name, 0)
+            return self._opened["wal"].get(path_text(shard), {}).get(name, 0)
         return self.snapshot.files(shard).get(name, {}).get("size", 0)
 
 

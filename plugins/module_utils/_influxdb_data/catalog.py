@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     INTERNAL,
@@ -44,7 +44,7 @@ class Catalog(object):
         # type: (str) -> None
         path = os.path.join(directory, "meta.db")
         content = metastore.content_of(path)
-        parsed = metastore.parse_metastore(content, plain(path))
+        parsed = metastore.parse_metastore(content, path_text(path))
         databases = [one for one in parsed["databases"] if one["name"] != INTERNAL]
         self.index, self.cluster_id = parsed["index"], parsed["cluster_id"]
         self.counts = {"databases": len(databases), "users": len(parsed["users"])}
@@ -108,7 +108,7 @@ def disagreements(api, meta_dir):
     # type: (Any, str) -> List[str]
     """Return what only meta.db or only the server has. A concurrent change shows up here too, so callers repeat the check."""
     before, shown, after = Catalog(meta_dir).visible, _shown(api), Catalog(meta_dir).visible
-    path = plain(os.path.join(meta_dir, "meta.db"))
+    path = path_text(os.path.join(meta_dir, "meta.db"))
     return sorted(
         ["{0} is in {1}, but the server does not show it".format(name, path) for name in (before & after) - shown]
         + ["{0} is missing from {1}, and a restart loses it".format(name, path) for name in shown - before - after]

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, placement, serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import ScreeningProbes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
@@ -33,7 +33,7 @@ class Check(job.Job):
     def begin(self):
         # type: () -> List[str]
         listed = self.listed_shards()
-        paths = [path for path in map(plain, shards.find(self.dirs["data"]).values()) if path in listed]
+        paths = [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
         self.state.update(unserved=[], damage=self.metadata_disagreements())
         self.state["baseline"] = {
             "level": self.params["level"],
@@ -45,7 +45,7 @@ class Check(job.Job):
         }
         self.state["damage"] += self.state["baseline"]["removed"]
         for database in sorted({path.split(os.sep)[0] for path in paths}):
-            self.state["damage"] += self._damage(integrity.check_series_file, os.path.join(self.dirs["data"], local(database)))
+            self.state["damage"] += self._damage(integrity.check_series_file, os.path.join(self.dirs["data"], os_path(database)))
         return paths
 
     def _damage(self, check, path):
@@ -68,13 +68,13 @@ class Check(job.Job):
 
     def _check_shard(self, path):
         # type: (str) -> None
-        with shards.Shard(self.dirs, local(path)) as live:
+        with shards.Shard(self.dirs, os_path(path)) as live:
             self.state["baseline"]["files"][path] = {source.name: integrity.examine(source, self.whole) for source in live.files}
             integrity.check_index(live.data_dir)
             if live.incomplete:
                 raise live.incomplete[0]
             for name in shards.names(live.data_dir, ".tsm.bad"):
-                self.state["unserved"].append("The server set {0} aside as corrupt".format(plain(os.path.join(live.data_dir, name))))
+                self.state["unserved"].append("The server set {0} aside as corrupt".format(path_text(os.path.join(live.data_dir, name))))
             unserved = self.unserved(path, live) if self._may_be_unserved(path, live) else {}
         if unserved:
             self.state["baseline"]["unserved"][path] = {name: len(failures) for name, failures in unserved.items()}

@@ -13,7 +13,7 @@ import contextlib
 import filecmp
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.activity import Activity
@@ -152,7 +152,7 @@ class Comparison(object):
         there = names(self._live.data_dir, "") + names(self._live.wal_dir, "")
         gone = sorted(set(self._expected).difference(there))
         if gone:
-            sentence += " (gone from the shard, kept in {0}: {1})".format(plain(self._snapshot.path), ", ".join(gone[:5]))
+            sentence += " (gone from the shard, kept in {0}: {1})".format(path_text(self._snapshot.path), ", ".join(gone[:5]))
         if kind == "missing" and not all(period.is_recorded() for period in self._periods):
             sentence += "; client activity is no longer recorded, so a later delete looks the same"
         return sentence

@@ -16,7 +16,7 @@ import re
 import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import open_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
@@ -63,7 +63,7 @@ def check_index(shard_dir):
     # type: (str) -> None
     """Check that each tsi1 partition has the index files that its manifest lists. Raises Damaged."""
     index = os.path.join(shard_dir, "index")
-    for partition in [os.path.join(index, name) for name in listed(index) if name.isdigit()]:
+    for partition in [os.path.join(index, name) for name in list_dir(index) if name.isdigit()]:
         manifest, names = os.path.join(partition, "MANIFEST"), []
         with unless_removed(), io.open(manifest, encoding="utf-8") as stream, parsing(manifest):
             content = json.load(stream)
@@ -81,8 +81,8 @@ def check_series_file(database_dir):
     # type: (str) -> None
     """Check the headers of a database's series file. Raises Damaged."""
     series = os.path.join(database_dir, "_series")
-    for partition in [os.path.join(series, name) for name in listed(series) if name.isdigit()]:
-        for name in listed(partition):
+    for partition in [os.path.join(series, name) for name in list_dir(series) if name.isdigit()]:
+        for name in list_dir(partition):
             if name == "index" or SERIES_SEGMENT.match(name):
                 _check_marks(os.path.join(partition, name), b"SIDX" if name == "index" else b"SSEG", b"")
 
@@ -109,7 +109,7 @@ def removed_while_open(dirs):
             continue
         found += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]
     return [
-        "{0} was deleted while the server has it open, and a restart loses it".format(plain(path))
+        "{0} was deleted while the server has it open, and a restart loses it".format(path_text(path))
         for path in sorted(found)
         if not os.path.exists(path)
     ]

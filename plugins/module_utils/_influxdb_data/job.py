@@ -20,10 +20,10 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
     api,
     catalog,
@@ -48,7 +48,7 @@ ARGUMENTS = {
     "reconnect_timeout": {"type": "int", "default": 300},
     "resume": {"type": "str", "no_log": True},  # too large for the system log
 }  # type: Dict[str, Dict[str, Any]]
-ARGUMENTS.update(FOLDERS, **api.ARGUMENTS)
+ARGUMENTS.update(DIRECTORY_OPTIONS, **api.ARGUMENTS)
 
 ROUNDS = 3
 PAUSE = 0.5
@@ -90,7 +90,7 @@ class Job(object):
         # type: (Dict[str, Any]) -> None
         self.params = params
         self.dirs = snapshot.directories(params)
-        self.backup_dir = local(params["backup_dir"])
+        self.backup_dir = os_path(params["backup_dir"])
         self.whole = params["level"] == "points"
         self.api = api.Api(params)
         self.state = _unpack(params["resume"]) if params["resume"] else {}  # type: Dict[str, Any]
@@ -134,8 +134,8 @@ class Job(object):
         """The newest shards come first, while clients have changed them least."""
         self.state.update(skipped=[], unqueryable=0)
         shards = sorted(self.begin(), key=lambda path: int(os.path.basename(path)))
-        indexed = {os.path.dirname(path) for path in shards if self._has_series_ids(local(path))}
-        sizes = [self._size(local(path)) for path in shards]
+        indexed = {os.path.dirname(path) for path in shards if self._has_series_ids(os_path(path))}
+        sizes = [self._size(os_path(path)) for path in shards]
         self.state["todo"] = [[path, None] for path in sorted(indexed)] + [list(pair) for pair in zip(shards, sizes)]
         self.state["progress"] = {"shards_total": len(shards), "shards_done": 0, "bytes_total": sum(sizes), "bytes_done": 0}
 
@@ -199,7 +199,7 @@ class Job(object):
             # type: () -> List[Any]
             if views:
                 return self._failures(path, views.pop(), True)
-            with Shard(self.dirs, local(path)) as fresh:
+            with Shard(self.dirs, os_path(path)) as fresh:
                 return self._failures(path, fresh, False)
 
         found = collections.defaultdict(list)
@@ -239,6 +239,6 @@ class Job(object):
 
         wrong = {name: examples[name] for name in persistent(tag_keys)}
         error = wrong.pop("", None)
-        if error and os.path.isdir(os.path.join(self.dirs["data"], local(path))):
-            self.state["skipped"].append("the tag index of {0} ({1})".format(plain(path), error))
+        if error and os.path.isdir(os.path.join(self.dirs["data"], os_path(path))):
+            self.state["skipped"].append("the tag index of {0} ({1})".format(path_text(path), error))
         return wrong

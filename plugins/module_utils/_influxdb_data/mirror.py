@@ -19,7 +19,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -85,7 +85,7 @@ class Mirror(object):
     def _names(self, directory):
         # type: (str) -> List[str]
         """The series file comes last, because it must know every series that the indexes refer to."""
-        return sorted((name for name in listed(self.source + directory) if not _is_ignored(directory, name)), key="_series".__eq__)
+        return sorted((name for name in list_dir(self.source + directory) if not _is_ignored(directory, name)), key="_series".__eq__)
 
     def _remove_gone(self, directory, names):
         # type: (str, List[str]) -> None
@@ -178,7 +178,9 @@ def _copy(source, target, info, start):
     """Copy from an offset up to the size in info. Zeros become holes, because series files are sparse."""
     left = info.st_size - start
     if left > len(ZEROS) and free_space(target)["free"] < min(left, 512 * info.st_blocks) + RESERVE:
-        raise FleetError("There is not enough disk space to copy {0} to {1}".format(plain(source), plain(target)), remedy="free some")
+        raise FleetError(
+            "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)), remedy="free some"
+        )
     with io.open(source, "rb") as reader, io.open(target, "r+b" if start else "wb") as writer:
         reader.seek(start)
         writer.seek(start)

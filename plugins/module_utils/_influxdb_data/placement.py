@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import IMMUTABLE, RESERVE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -85,7 +85,7 @@ def plan(dirs, backup_dir):
     needs[target] = needs.get(target, 0) + mutable + unlinkable
     return {
         "mode": "copy" if unlinkable or not mounts.can_link(dirs["data"], target) else "link",
-        "path": plain(target),
+        "path": path_text(target),
         "bytes": linked + sum(needs.values()),
         "copied_bytes": sum(needs.values()),
         "free_bytes": min(free_space(path)["free"] for path in needs),

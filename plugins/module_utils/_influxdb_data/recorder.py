@@ -24,8 +24,8 @@ import resource
 import socket
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_folder, replace, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir, replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import VERDICTS, Snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
@@ -87,7 +87,7 @@ class Recorder(object):
     def __init__(self, snapshot):
         # type: (Snapshot) -> None
         self.snapshot = snapshot
-        self.dirs = {part: local(path) for part, path in snapshot.manifest["dirs"].items()}
+        self.dirs = {part: os_path(path) for part, path in snapshot.manifest["dirs"].items()}
         self.budget = WRITE_BUDGET
         self.opened = snapshot.manifest["taken"]
         self._identity = os.stat(snapshot.activity).st_ino
@@ -96,8 +96,8 @@ class Recorder(object):
     def run(self, address):
         # type: (Tuple[str, int]) -> None
         if self._wait_for_clients(address):
-            shards = [ShardRecorder(self, local(one)) for one in self.snapshot.manifest["shards"] if not integrity.is_internal(one)]
-            opened = {"time": self.opened, "wal": {plain(shard.path): shard.offsets for shard in shards}}
+            shards = [ShardRecorder(self, os_path(one)) for one in self.snapshot.manifest["shards"] if not integrity.is_internal(one)]
+            opened = {"time": self.opened, "wal": {path_text(shard.path): shard.offsets for shard in shards}}
             write_json(os.path.join(self.snapshot.activity, "opened.json"), opened)
             is_last = False
             while self._is_wanted() and not is_last:
@@ -223,5 +223,5 @@ class ShardRecorder(object):
 
     def _file(self, name):
         # type: (str) -> str
-        make_folder(self._target)
+        make_dir(self._target)
         return os.path.join(self._target, name)

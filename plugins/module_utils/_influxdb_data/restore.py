@@ -12,8 +12,13 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import copy_entry, remove_entry, sync_tree
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, listed, local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
+    free_space,
+    list_dir,
+    os_path,
+    path_text,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
@@ -67,14 +72,14 @@ class Restore(DataChange):
         # type: () -> None
         """Raise FleetError unless the snapshot is intact and there is room to restore it."""
         if not self.source:
-            raise FleetError("{0} has no snapshot from before the upgrade".format(plain(self._backup_dir)))
+            raise FleetError("{0} has no snapshot from before the upgrade".format(path_text(self._backup_dir)))
         manifest = self.source.manifest
         if len(set(self.dirs.values())) < 3 or any(a.startswith(b + os.sep) for a in self.dirs.values() for b in self.dirs.values()):
             raise FleetError("The meta, data and WAL directories are nested, so they cannot be moved aside separately")
         accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("damaged", ())
         for shard, files in manifest["shards"].items():
             for name in files if shard not in accepted and not integrity.is_internal(shard) else ():
-                _check_file(snapshot.file_path(self.source.dirs, local(shard), name), files[name], manifest["whole_digests"])
+                _check_file(snapshot.file_path(self.source.dirs, os_path(shard), name), files[name], manifest["whole_digests"])
         self._check_space()
 
     def _check_space(self):
@@ -88,7 +93,7 @@ class Restore(DataChange):
                 disk = free_space(path)
                 needs[disk["device"]] = needed = needs.get(disk["device"], RESERVE) + size
                 if needed > disk["free"]:
-                    raise FleetError("Restoring the snapshot needs {0} free bytes in {1}".format(needed, plain(path)))
+                    raise FleetError("Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path)))
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -111,7 +116,7 @@ class Restore(DataChange):
             sync_tree(live)
         self._save(suffix, "restored")
         taken = self.source.taken()
-        places = ", ".join(sorted(plain(live + suffix) for live in self.dirs.values()))
+        places = ", ".join(sorted(path_text(live + suffix) for live in self.dirs.values()))
         note("the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}".format(taken, places))
         return True
 
@@ -140,13 +145,13 @@ def _check_file(path, expected, whole):
 
 def _content(directory):
     # type: (str) -> List[str]
-    return [name for name in listed(directory) if name != "lost+found"]
+    return [name for name in list_dir(directory) if name != "lost+found"]
 
 
 def _move_content(source, target):
     # type: (str, str) -> None
     """The directory itself stays, because it may be a mount point. Across mounts the content is copied, and the caller removes it."""
-    make_folder(target)
+    make_dir(target)
     can_rename = placement.Mounts().same(source, target)
     for name in _content(source):
         remove_entry(os.path.join(target, name))

@@ -19,8 +19,8 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
@@ -49,7 +49,7 @@ UPGRADE, ROLLBACK, RESTORE = "upgrade", "rollback", "restore"
 def directories(params):
     # type: (Dict[str, Any]) -> Dict[str, str]
     """Return the options meta_dir, data_dir and wal_dir by part."""
-    return {part: local(params[part + "_dir"]).rstrip(os.sep) for part in PARTS}
+    return {part: os_path(params[part + "_dir"]).rstrip(os.sep) for part in PARTS}
 
 
 class Snapshot(object):
@@ -65,7 +65,7 @@ class Snapshot(object):
         self.manifest_path = os.path.join(self.path, "manifest.json")
         self.manifest = read_json(self.manifest_path)
         if self.manifest.get("format", FORMAT) != FORMAT:
-            raise FleetError("The snapshot {0} has an unknown format".format(plain(self.path)), remedy="update the collection")
+            raise FleetError("The snapshot {0} has an unknown format".format(path_text(self.path)), remedy="update the collection")
 
     def taken(self):
         # type: () -> str
@@ -74,7 +74,7 @@ class Snapshot(object):
     def files(self, shard):
         # type: (str) -> Dict[str, Dict[str, Any]]
         """Return the TSM, tombstone and WAL files of a shard by name."""
-        return self.manifest["shards"].get(plain(shard), {})
+        return self.manifest["shards"].get(path_text(shard), {})
 
 
 def file_path(dirs, shard, name):
@@ -85,7 +85,7 @@ def file_path(dirs, shard, name):
 def finished(backup_dir):
     # type: (str) -> List[Snapshot]
     """Return the snapshots of a change, oldest first."""
-    numbers = sorted(int(name) for name in listed(os.path.join(backup_dir, "snapshots")) if name.isdigit())
+    numbers = sorted(int(name) for name in list_dir(os.path.join(backup_dir, "snapshots")) if name.isdigit())
     return [one for one in (Snapshot(backup_dir, number) for number in numbers) if one.manifest]
 
 
@@ -114,7 +114,7 @@ def remove(path):
     data = os.path.realpath(os.path.join(path, "data"))
     if os.path.dirname(data).endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(data):
         remove_entry(data)
-        if not listed(os.path.dirname(data)):
+        if not list_dir(os.path.dirname(data)):
             os.rmdir(os.path.dirname(data))
     remove_entry(path)
 
@@ -134,10 +134,10 @@ class Builder(object):
             part: Mirror(dirs[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None) for part in PARTS
         }
         remove(self.snapshot.path)
-        make_folder(self.snapshot.activity)
+        make_dir(self.snapshot.activity)
         parent = placement.external_parent(dirs["data"], backup_dir)
         if parent:
-            make_folder(parent)
+            make_dir(parent)
             os.symlink(tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent), self.snapshot.dirs["data"])
 
     def prepare(self):
@@ -153,7 +153,7 @@ class Builder(object):
                 continue
             for name in [one for one in files if one.endswith(tsm_file.SUFFIX) and "digest" not in files[one]]:
                 with unless_removed():
-                    facts = integrity.examine_path(file_path(self.dirs, local(shard), name), self._whole)
+                    facts = integrity.examine_path(file_path(self.dirs, os_path(shard), name), self._whole)
                     self._known.setdefault(shard, {})[name] = facts
 
     def finish(self, purpose, live=False):
@@ -167,7 +167,7 @@ class Builder(object):
             "taken": time.time(),
             "mode": "copy" if self._mirrors["data"].copied_immutable else "link",
             "whole_digests": self._whole,
-            "dirs": {part: plain(self.dirs[part]) for part in PARTS},
+            "dirs": {part: path_text(self.dirs[part]) for part in PARTS},
             "shards": self._shards(),
         }
         write_json(self.snapshot.manifest_path, self.snapshot.manifest)
@@ -179,7 +179,7 @@ class Builder(object):
         for part, suffixes in (("data", (tsm_file.SUFFIX, tombstones.SUFFIX)), ("wal", (wal.SUFFIX,))):
             for path, name, size, mtime in self._mirrors[part].shard_files():
                 if size and name.endswith(suffixes):
-                    shard = plain(path)
+                    shard = path_text(path)
                     known = self._known.get(shard, {}).get(name, {})
                     is_known = (known.get("size"), known.get("mtime")) == (size, mtime)
                     shards.setdefault(shard, {})[name] = known if is_known else {"size": size, "mtime": mtime}

@@ -11,7 +11,7 @@ __metaclass__ = type
 import contextlib
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, recorder, snapshot
@@ -74,7 +74,7 @@ class SwapSnapshots(Snapshots):
         accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("removed", ())
         removed = job.persistent(lambda: [one for one in integrity.removed_while_open(self._dirs) if one not in accepted])
         if removed:
-            raise FleetError(some(removed, 3), remedy="back up the shard with influxd backup before the server stops")
+            raise FleetError(name_list(removed, 3), remedy="back up the shard with influxd backup before the server stops")
 
     def take(self):
         # type: () -> None

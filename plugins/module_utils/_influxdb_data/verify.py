@@ -12,8 +12,8 @@ import collections
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
@@ -43,7 +43,7 @@ class Verification(job.Job):
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
-        self.checked = read_json(os.path.join(local(params["backup_dir"]), snapshot.CHECKED))
+        self.checked = read_json(os.path.join(os_path(params["backup_dir"]), snapshot.CHECKED))
         # The level of the baseline holds, so that a later run with a lower one cannot clear a failed comparison.
         super(Verification, self).__init__(dict(params, level=self.checked.get("level", params["level"])))
         self.snapshots = snapshot.unverified(self.backup_dir)
@@ -68,7 +68,7 @@ class Verification(job.Job):
         for attempt in range(job.ROUNDS):
             time.sleep(self.pause if attempt else 0)
             try:
-                with Shard(self.dirs, local(path)) as live:
+                with Shard(self.dirs, os_path(path)) as live:
                     problems = self._compare(path, live)
                     if not problems:
                         problems = self._check_serving(path, live)
@@ -81,9 +81,9 @@ class Verification(job.Job):
 
     def _damage(self, path, error):
         # type: (str, Damaged) -> str
-        directory = os.path.join(self.dirs["data"], local(path))
-        rejected = [plain(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
-        return error.sentence + ("; the server set {0} aside".format(some(rejected)) if rejected else "")
+        directory = os.path.join(self.dirs["data"], os_path(path))
+        rejected = [path_text(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
+        return error.sentence + ("; the server set {0} aside".format(name_list(rejected)) if rejected else "")
 
     def _compare(self, path, live):
         # type: (str, Shard) -> List[str]
@@ -91,7 +91,7 @@ class Verification(job.Job):
             self.state["counts"][path] = {"values": count_values(live, {}) if self.whole else 0}
         for position, period in enumerate(self.periods):
             if period.snapshot.files(path):
-                comparison = Comparison(self.periods[position:], local(path), live, self.whole)
+                comparison = Comparison(self.periods[position:], os_path(path), live, self.whole)
                 problems = comparison.run()
                 if position == 0:
                     self.state["counts"][path] = comparison.counts
@@ -148,7 +148,7 @@ class Verification(job.Job):
             lost, changed = [str(error).partition(". Expected:")[0]], []
         record["differences"] += lost
         if changed:
-            record["notes"].append("Changed by clients or retention after the start: {0}".format(some(changed, 5)))
+            record["notes"].append("Changed by clients or retention after the start: {0}".format(name_list(changed, 5)))
 
     def _add_shards(self, record, has_metadata):
         # type: (Dict[str, Any], bool) -> None
@@ -161,7 +161,7 @@ class Verification(job.Job):
         if not has_metadata:
             record["differences"] += ["Shard {0} is gone from the metadata".format(one) for one in unlisted if self._is_forgotten(one)]
         if unlisted:
-            record["notes"].append("Not compared, because expired, dropped or not in the metadata: {0}".format(some(unlisted, 5)))
+            record["notes"].append("Not compared, because expired, dropped or not in the metadata: {0}".format(name_list(unlisted, 5)))
         if damaged:
             record["partial_accepted"] = not record["skipped"]
             record["skipped"] += ["shard {0}, which was damaged before the change".format(path) for path in damaged]
@@ -172,7 +172,7 @@ class Verification(job.Job):
         """Dropping a shard removes its directory. Retention removes it some time after the shard is no longer listed."""
         expiries = self.checked.get("expiry", {})
         is_current = path in expiries and (expiries[path] is None or parse_time(expiries[path]) > time.time() * BILLION)
-        return is_current and os.path.isdir(os.path.join(self.dirs["data"], local(path)))
+        return is_current and os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
 
     def _add_counts(self, record, shards):
         # type: (Dict[str, Any], List[Dict[str, int]]) -> None
@@ -194,12 +194,12 @@ class Verification(job.Job):
     def _add_caveats(self, record):
         # type: (Dict[str, Any]) -> None
         if not self.snapshots and (self.is_rollback or os.path.isdir(os.path.join(self.backup_dir, "swap", "keep"))):
-            record["skipped"].append("the data from before the restart, because {0} has no snapshot".format(plain(self.backup_dir)))
+            record["skipped"].append("the data from before the restart, because {0} has no snapshot".format(path_text(self.backup_dir)))
             record["partial_accepted"] = False
         elif not self.snapshots:
             record["notes"].append("The server was not restarted")
         if self.checked.get("unserved"):
-            places = some(sorted(self.checked["unserved"]), 5)
+            places = name_list(sorted(self.checked["unserved"]), 5)
             record["notes"].append("Data that was already not served before the change is compared in the files only: {0}".format(places))
         if self.state["unqueryable"]:
             record["notes"].append("Series and fields whose names InfluxQL cannot express are compared in the files only")

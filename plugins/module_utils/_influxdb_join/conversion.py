@@ -14,9 +14,9 @@ __metaclass__ = type
 import grp
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record, service_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
@@ -39,7 +39,7 @@ def converge(params, check_mode, make_node=node_from):
     store = Store(params["state_dir"], "")
     try:
         if not check_mode:
-            make_folder(params["state_dir"])
+            make_dir(params["state_dir"])
             if not store.lock.take({"id": "join", "state": params["state"], "pid": os.getpid()}):
                 raise FleetError("Another package change is running on this host", remedy="wait for it to end", reason="running")
         known = record.load(params["state_dir"])
@@ -117,7 +117,7 @@ class Conversion(object):
             raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
         damaged = record.damaged(self._known) if state in ("stopped", "standalone") else []
         if damaged:
-            raise FleetError("Rollback is unavailable. Missing or changed: {0}".format(some(damaged)), reason="rollback-removed")
+            raise FleetError("Rollback is unavailable. Missing or changed: {0}".format(name_list(damaged)), reason="rollback-removed")
         return list(steps[state][phase])
 
     def _end_transfer(self):
@@ -135,7 +135,7 @@ class Conversion(object):
         # type: () -> None
         known, node = self._known, self._node
         files.remove_entry(self._backup)
-        make_folder(self._backup)
+        make_dir(self._backup)
         files.copy_entry(known["config_src"], os.path.join(self._backup, NODE_CONFIG))
         self._conffiles.save(self._old_names)
         parents = {os.path.dirname(one["path"]) for one in known["directories"].values()} | {"/var/log/influxdb"}
@@ -241,7 +241,7 @@ class Conversion(object):
         service_files.remove_leftovers(known["files"])
         live = list(known["directories"].values())
         for directory in known["parents"] + live:
-            files.own_again(directory)
+            files.restore_owner(directory)
         runtime.restore(known["runtime"], node.processes)
         if known["enabled"] is False:
             node.service.disable()
@@ -266,7 +266,7 @@ class Conversion(object):
     def _start(self):
         # type: () -> None
         service = self._node.service
-        service.be_patient(self._probe().timeout)
+        service.extend_start_timeout(self._probe().timeout)
         service.reload()
         starting = Starting(self._node, None if service.state().running else service.start())
         try:

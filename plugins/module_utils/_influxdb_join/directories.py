@@ -87,14 +87,14 @@ def set_aside(directory):
         _create(directory)
         os.rename(path, path + SAVED)
     _create(directory)
-    files.sync_folder(os.path.dirname(path))
+    files.sync_path(os.path.dirname(path))
 
 
 def _create(directory):
     # type: (Dict[str, Any]) -> None
     if not os.path.isdir(directory["path"]):
         os.makedirs(directory["path"])
-    files.own_again(directory)
+    files.restore_owner(directory)
 
 
 def restore(directory):
@@ -106,6 +106,6 @@ def restore(directory):
             names = ("{0}.dbfleet-newer-{1}".format(path, number) for number in itertools.count(1))
             os.rename(path, next(name for name in names if not os.path.lexists(name)))
         os.rename(path + SAVED, path)
-        files.sync_folder(os.path.dirname(path))
+        files.sync_path(os.path.dirname(path))
     if not directory["existed"] and os.path.isdir(path) and not os.listdir(path):
         os.rmdir(path)

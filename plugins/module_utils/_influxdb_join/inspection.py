@@ -44,7 +44,7 @@ def _progress(known):
     damaged = record.damaged(known)
     stored = {"databases": [], "users": []} if damaged else parser.load(os.path.join(source["meta_dir"], "meta.db"))
     found = {key: known[key] for key in ("id", "phase", "context")}
-    return dict(found, source=source, damaged=damaged, metadata=stored_metadata.as_shown(stored))
+    return dict(found, source=source, damaged=damaged, metadata=stored_metadata.to_api_metadata(stored))
 
 
 def _check(params, state_dir):

@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import sync_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import sync_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories
 
@@ -40,7 +40,7 @@ def save(state_dir, record):
     """The copy in the backup directory tells the cleanup playbook where the saved directories are."""
     for directory in (backup_dir(state_dir, record), state_dir):
         write_json(os.path.join(directory, NAME), dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK)), durable=True)
-        sync_folder(directory)
+        sync_path(directory)
 
 
 def backup_dir(state_dir, record):

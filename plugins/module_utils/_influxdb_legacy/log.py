@@ -19,7 +19,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, status, unreadable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, status, unreadable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import MARKER, OLD
 
 try:
@@ -82,7 +82,7 @@ class MigrationLog(object):
         # type: () -> None
         """Read what was added. A file that became shorter is a new one."""
         try:
-            with io.open(local(self.path), "rb") as stream:
+            with io.open(os_path(self.path), "rb") as stream:
                 self.exists = True
                 if stream.seek(0, 2) < self._position:
                     self._position = 0
@@ -190,8 +190,8 @@ class RotatingLog(MigrationLog):
     def _rotated_files(self):
         # type: () -> List[Tuple[float, str]]
         """Return modification time and path of the unread rotated files, oldest first."""
-        directory, name = os.path.split(local(self.path))
-        paths = [os.path.join(directory, one) for one in listed(directory) if one.startswith(name) and PUT_AWAY.match(one[len(name) :])]
+        directory, name = os.path.split(os_path(self.path))
+        paths = [os.path.join(directory, one) for one in list_dir(directory) if one.startswith(name) and PUT_AWAY.match(one[len(name) :])]
         found = [(status(path, True), path) for path in paths]
         times = [(one.st_mtime, path) for one, path in found if one and one.st_mtime >= self._since]
         return sorted(set(times) - self._done)
@@ -200,7 +200,7 @@ class RotatingLog(MigrationLog):
 def _first_marker(path, data_dir):
     # type: (str, str) -> float
     """Return the Unix time of the first marker, else of the log's last line, else 0."""
-    directory = os.path.join(local(data_dir), "db", OLD)
-    shards = [os.path.join(directory, name) for name in listed(directory)]
-    paths = [local(path)] + [os.path.join(shard, MARKER) for shard in shards if os.path.isdir(shard)]
+    directory = os.path.join(os_path(data_dir), "db", OLD)
+    shards = [os.path.join(directory, name) for name in list_dir(directory)]
+    paths = [os_path(path)] + [os.path.join(shard, MARKER) for shard in shards if os.path.isdir(shard)]
     return min([found.st_mtime for found in (status(one, True) for one in paths) if found] or [0])

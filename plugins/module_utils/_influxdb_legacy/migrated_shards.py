@@ -16,8 +16,8 @@ __metaclass__ = type
 import os
 import shutil
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import OLD, Storage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
@@ -56,7 +56,7 @@ class MigratedShards(object):
         self._log = RotatingLog(log_file, data_dir)
         self._log.update()
         self._shards = self._storage.old_shards()
-        self._folder = os.path.realpath(os.path.join(local(data_dir), "db", OLD))
+        self._folder = os.path.realpath(os.path.join(os_path(data_dir), "db", OLD))
         self._aside = self._folder + ASIDE
         self._left = [_sized(path) for path in _folders(self._aside)]
         self._touched = False
@@ -102,16 +102,16 @@ class MigratedShards(object):
         removed = []  # type: List[str]
         for shard in due:
             try:
-                self._remove_one(local(shard["path"]))
+                self._remove_one(os_path(shard["path"]))
             except EnvironmentError as error:
                 raise _failure(
                     "not-removed",
-                    "{0} cannot be removed: {1}".format(plain(error.filename or shard["path"]), error.strerror),
+                    "{0} cannot be removed: {1}".format(path_text(error.filename or shard["path"]), error.strerror),
                     "files that root may remove",
                     **dict(self._result(self._touched, removed))
                 )
             removed.append(shard["id"])
-        if removed and not listed(self._aside):
+        if removed and not list_dir(self._aside):
             os.rmdir(self._aside)
         return removed
 
@@ -194,7 +194,7 @@ class MigratedShards(object):
     def _refuse_links_and_mounts(self):
         # type: () -> None
         """A rename cannot cross file systems, and would move a symlink without its target."""
-        paths = [self._folder] + [local(shard["path"]) for shard in self._shards]
+        paths = [self._folder] + [os_path(shard["path"]) for shard in self._shards]
         links = [path for path in paths + [self._aside] if os.path.islink(path)]
         mounts = [path for path in paths if os.path.ismount(path)]
         if links:
@@ -206,18 +206,18 @@ class MigratedShards(object):
 def _folders(directory):
     # type: (str) -> List[str]
     """Return the subdirectories in descending order, without symlinks."""
-    paths = [os.path.join(directory, name) for name in reversed(listed(directory))]
+    paths = [os.path.join(directory, name) for name in reversed(list_dir(directory))]
     return [path for path in paths if os.path.isdir(path) and not os.path.islink(path)]
 
 
 def _sized(path):
     # type: (str) -> Dict[str, Any]
-    return {"id": plain(os.path.basename(path)), "path": plain(path), "bytes": sum(size for _name, size in _files(path))}
+    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": sum(size for _name, size in _files(path))}
 
 
 def _has_data(shard):
     # type: (Dict[str, Any]) -> bool
-    return any(size and name.endswith(DATA_FILES) for name, size in _files(local(shard["path"])))
+    return any(size and name.endswith(DATA_FILES) for name, size in _files(os_path(shard["path"])))
 
 
 def _files(directory):
@@ -227,7 +227,7 @@ def _files(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
             if found:
-                yield plain(name), found.st_size
+                yield path_text(name), found.st_size
 
 
 def _failure(reason, found, expected, **facts):
@@ -237,4 +237,4 @@ def _failure(reason, found, expected, **facts):
 
 def _some(names):
     # type: (List[str]) -> str
-    return some([plain(name) for name in names], SHOWN)
+    return name_list([path_text(name) for name in names], SHOWN)

@@ -17,7 +17,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
@@ -236,7 +236,7 @@ class Migration(object):
             if self._marks and not known:
                 found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
             elif missing:
-                found = "The server does not know {0}".format(some(missing, SHOWN))
+                found = "The server does not know {0}".format(name_list(missing, SHOWN))
         if found:
             raise _failure("raft-missing", found, "all databases of 0.7, because shards are marked even if some are skipped")
 
@@ -272,7 +272,7 @@ class Migration(object):
         lines = errors + self._errors(unmarked)
         return _failure(
             "unmarked",
-            "The migration ended without {0}{1}".format(some(unmarked, SHOWN), _lines(lines)),
+            "The migration ended without {0}{1}".format(name_list(unmarked, SHOWN), _lines(lines)),
             "a file MIGRATED with the line done. in each of them; one that holds anything else has to be removed",
             unmarked=unmarked,
             lines=lines,
@@ -286,14 +286,14 @@ class Migration(object):
         if unlogged:
             raise _failure(
                 "log-missing",
-                "{0} does not show the migration of the marked {1}".format(self._log.path, some(unlogged, SHOWN)),
+                "{0} does not show the migration of the marked {1}".format(self._log.path, name_list(unlogged, SHOWN)),
                 "the log since the migration began, because a marker alone is not reliable",
             )
         empty = [name for name in marked if not self._log.attempts[name].databases]
         if empty:
             raise _failure(
                 "raft-missing",
-                "The server marked {0} without migrating anything, because it had no databases".format(some(empty, SHOWN)),
+                "The server marked {0} without migrating anything, because it had no databases".format(name_list(empty, SHOWN)),
                 "a line Done migrating for each database",
             )
         failed = [name for name in marked if self._log.attempts[name].errors]
@@ -301,7 +301,7 @@ class Migration(object):
             lines = self._errors(failed)
             raise _failure(
                 "log-errors",
-                "The log has {0} in the migration of {1}{2}".format(plural(len(lines), "error"), some(failed, SHOWN), _lines(lines)),
+                "The log has {0} in the migration of {1}{2}".format(plural(len(lines), "error"), name_list(failed, SHOWN), _lines(lines)),
                 "no errors, because the server also marks failed shards",
                 lines=lines,
             )

@@ -21,9 +21,9 @@ import os
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    listed,
-    local,
-    plain,
+    list_dir,
+    os_path,
+    path_text,
     status,
     unreadable,
 )
@@ -48,12 +48,12 @@ class Storage(object):
 
     def __init__(self, data_dir):
         # type: (str) -> None
-        self._data = local(data_dir)
+        self._data = os_path(data_dir)
 
     def has_raft(self):
         # type: () -> bool
         """Return whether the raft directory has any content."""
-        return bool(listed(os.path.join(self._data, "raft")))
+        return bool(list_dir(os.path.join(self._data, "raft")))
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]
@@ -63,7 +63,7 @@ class Storage(object):
     def marks(self):
         # type: () -> Dict[str, bool]
         """Which of the shards of 0.7 are marked."""
-        return {plain(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
+        return {path_text(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
 
     def new_shards(self):
         # type: () -> List[Dict[str, Any]]
@@ -72,12 +72,12 @@ class Storage(object):
     def _shards(self, name):
         # type: (str) -> List[str]
         directory = os.path.join(self._data, "db", name)
-        return [os.path.join(directory, one) for one in listed(directory) if os.path.isdir(os.path.join(directory, one))]
+        return [os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))]
 
 
 def _shard(path):
     # type: (str) -> Dict[str, Any]
-    return {"id": plain(os.path.basename(path)), "path": plain(path), "bytes": _folder_bytes(path)}
+    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": _folder_bytes(path)}
 
 
 def _is_marked(path):

@@ -12,9 +12,9 @@ import os
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.job import PROGRESS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
 
@@ -57,7 +57,7 @@ class Call(object):
         # type: () -> Dict[str, Any]
         if self._check_mode:
             return self._predict()
-        make_folder(self._state.directory)
+        make_dir(self._state.directory)
         if self._take_lock():
             try:
                 if self._params["begin"]:
@@ -120,7 +120,7 @@ class Call(object):
         if not is_over:
             record.update(error=str(too_late(self._params["limit"], record)), reason="limit")
         elif not record["finished"]:
-            remedy = "see {0}/log, whose disk may be full, and run again to resume".format(plain(self._state.directory))
+            remedy = "see {0}/log, whose disk may be full, and run again to resume".format(path_text(self._state.directory))
             record.update(error=str(FleetError("The {0} process is gone".format(self._kind.NAME), remedy=remedy)), reason="interrupted")
         return self._outcome(record)
 
@@ -130,7 +130,7 @@ class Call(object):
         progress = {name: record[name] for name in PROGRESS}
         progress.update(speed(self._before, record["bytes_done"], record["bytes_total"], seconds), bytes_before=self._before)
         result = {name: record[name] for name in self._kind.results()}
-        result.update(progress=progress, started=self._started, seconds=round(seconds, 3), unsent_dir=plain(self._state.unsent_dir))
+        result.update(progress=progress, started=self._started, seconds=round(seconds, 3), unsent_dir=path_text(self._state.unsent_dir))
         result["changed"] = self._kind.WRITES and self._has_work and (not record["finished"] or record["stored_values"] > 0)
         if record["error"]:
             raise FleetError(record["error"], reason=record["reason"], **result)

@@ -14,9 +14,9 @@ import traceback
 from multiprocessing.pool import ThreadPool
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import FOLDERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
@@ -30,7 +30,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OPTIONS = dict(
-    {name: option for name, option in dict(connection.arguments(8086), **FOLDERS).items() if name != "host"},
+    {name: option for name, option in dict(connection.arguments(8086), **DIRECTORY_OPTIONS).items() if name != "host"},
     data_nodes={"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS},
     databases={"type": "list", "elements": "str"},
     retention_policy={"type": "str"},
@@ -106,7 +106,7 @@ class Job(object):
         except FleetError as error:
             self.record.update(error=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:
-            remedy = "run as root, and check the free disk space in {0} and {1}".format(plain(self.state.directory), SPILL_DIRECTORY)
+            remedy = "run as root, and check the free disk space in {0} and {1}".format(path_text(self.state.directory), SPILL_DIRECTORY)
             self.record.update(error=str(FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)), reason="state")
         except Exception as error:
             traceback.print_exc()

@@ -147,7 +147,7 @@ def _query_path(text, database=""):
 
 def _rows(url, text, reply):
     # type: (str, str, Any) -> List[Row]
-    with connection.understood(url, to_native(text), SERVER, "check data_nodes"):
+    with connection.parsing(url, to_native(text), SERVER, "check data_nodes"):
         results = [result for found in documents([to_bytes(reply.text)]) for one in found for result in one.get("results") or [one]]
         if not results:
             raise ValueError("it is empty")

@@ -15,8 +15,8 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, plain, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
@@ -62,7 +62,7 @@ class Span(object):
     def __init__(self, dirs, place, first, last, ids):
         # type: (Dict[str, str], Place, int, int, List[int]) -> None
         self.dirs, self.place, self.first, self.last, self.ids = dirs, place, first, last, ids
-        self.paths = [os.path.join(local(place.database), local(place.policy), str(number)) for number in ids]
+        self.paths = [os.path.join(os_path(place.database), os_path(place.policy), str(number)) for number in ids]
         self.name = "/".join(place + ("+".join(map(str, ids)) or "-",))
         self.key = checksum([place, first, last])
         self.bytes = sum(one[1] for one in self.files())
@@ -72,11 +72,11 @@ class Span(object):
         """Return name, size and modification time of the files with content. Every write and delete changes the result."""
         found = []
         for directory in [os.path.join(self.dirs[part], path) for path in self.paths for part in ("wal", "data")]:
-            for name in listed(directory):
+            for name in list_dir(directory):
                 is_storage = name.endswith((tsm_file.SUFFIX, tombstones.SUFFIX, wal.SUFFIX))
                 info = status(os.path.join(directory, name), True) if is_storage else None
                 if info and info.st_size:
-                    found.append((plain(name), info.st_size, int(info.st_mtime * 1000)))
+                    found.append((path_text(name), info.st_size, int(info.st_mtime * 1000)))
         return found
 
 
@@ -89,7 +89,7 @@ class Source(object):
         self.last = min(LAST_TIME, parse_time(params["end"])) if params["end"] else LAST_TIME
         if self.first > self.last:
             raise FleetError("start is later than end", remedy="correct them", reason="source")
-        self.dirs = {part: local(params[part + "_dir"]) for part in ("meta", "data", "wal")}
+        self.dirs = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
         self._policy = params["retention_policy"]
         stored = [one for one in metastore.load(os.path.join(self.dirs["meta"], "meta.db"))["databases"] if one["name"] != INTERNAL]
         self.databases = {one["name"]: one for one in stored if not params["databases"] or one["name"] in params["databases"]}
@@ -98,7 +98,7 @@ class Source(object):
         if not self.policies:
             raise FleetError(
                 "The server has none of the databases and retention policies to transfer",
-                "one of {0}".format(some([one["name"] for one in stored])),
+                "one of {0}".format(name_list([one["name"] for one in stored])),
                 "correct databases, retention_policy and meta_dir",
                 reason="source",
             )
@@ -125,19 +125,19 @@ class Source(object):
         # type: () -> None
         """A wrong directory must not pass for a server without data."""
         paths = [
-            os.path.join(self.dirs["data"], local(place.database), local(place.policy), str(one.id))
+            os.path.join(self.dirs["data"], os_path(place.database), os_path(place.policy), str(one.id))
             for place, extents in self.extents.items()
             for one in extents
         ]
-        files = sorted(plain(path) for path in paths if os.path.isfile(path))
+        files = sorted(path_text(path) for path in paths if os.path.isfile(path))
         if files:
-            found = "These shards are not in the format tsm1: {0}".format(some(files))
+            found = "These shards are not in the format tsm1: {0}".format(name_list(files))
             raise FleetError(found, remedy="convert them with influxdb_convert_shards", reason="source")
         if paths and not any(os.path.isdir(path) for path in paths):
-            found = "None of the server's shards is in {0}".format(plain(self.dirs["data"]))
+            found = "None of the server's shards is in {0}".format(path_text(self.dirs["data"]))
             raise FleetError(found, remedy="correct data_dir", reason="source")
         if paths and not os.path.isdir(self.dirs["wal"]):
-            raise FleetError("{0} is not a directory".format(plain(self.dirs["wal"])), remedy="correct wal_dir", reason="source")
+            raise FleetError("{0} is not a directory".format(path_text(self.dirs["wal"])), remedy="correct wal_dir", reason="source")
 
 
 def _extents(policy):

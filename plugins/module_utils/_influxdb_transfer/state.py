@@ -15,10 +15,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import (
     Lock,
-    make_folder,
+    make_dir,
     read_json,
     write_json,
 )
@@ -38,7 +38,7 @@ class State(object):
 
     def __init__(self, params, check_mode):
         # type: (Dict[str, Any], bool) -> None
-        self.directory = os.path.join(local(params["state_dir"]), "transfer")
+        self.directory = os.path.join(os_path(params["state_dir"]), "transfer")
         self.unsent_dir = os.path.join(self.directory, "unsent")
         self.lock = Lock(os.path.join(self.directory, "lock"))
         self._target = params["data_nodes"]
@@ -52,7 +52,7 @@ class State(object):
         # type: (str, Dict[str, Any], bool) -> None
         if not self._check_mode:
             path = os.path.join(self.directory, name + ".json")
-            make_folder(os.path.dirname(path))
+            make_dir(os.path.dirname(path))
             write_json(path, document, durable)
 
     def cancel(self, seconds):

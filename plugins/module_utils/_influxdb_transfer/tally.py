@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import unsent
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
@@ -70,7 +70,7 @@ class Tally(object):
             if not self.count(kind):
                 continue
             named = sorted(self.data["named"][kind].items())
-            places = some(["{0} ({1})".format(where, found[0]) for where, found in named], NAMED)
+            places = name_list(["{0} ({1})".format(where, found[0]) for where, found in named], NAMED)
             text = "{0} {1}: {2}, such as {3}".format(plural(self.count(kind), "value"), description, places, named[0][1][1])
             if waiver in accepted:
                 notes.append("Accepted as {0}: {1}".format(waiver, text))

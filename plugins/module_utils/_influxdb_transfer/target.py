@@ -13,7 +13,7 @@ import collections
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_metadata, read_shards
@@ -77,7 +77,7 @@ class Target(object):
         """Fail unless each policy of the source exists here and retains data at least as long."""
         unfit = sorted(place for place, policy in policies.items() if not _retains(self.policies.get(place), policy["duration_ns"]))
         if unfit:
-            names = some([u" on ".join(quote(to_text(name)) for name in reversed(place)) for place in unfit])
+            names = name_list([u" on ".join(quote(to_text(name)) for name in reversed(place)) for place in unfit])
             raise FleetError(
                 "The target lacks these retention policies, or keeps their points for a shorter time: {0}".format(names),
                 "the databases and policies of the source",

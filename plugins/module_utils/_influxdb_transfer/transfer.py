@@ -14,8 +14,8 @@ __metaclass__ = type
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
@@ -217,10 +217,12 @@ class Transfer(job.Job):
             remedy = "fix the cause and run again, or accept {0} to continue without the rest of these shards".format(ACCEPT_PARTIAL)
             raise FleetError(" ".join(self.record["unread"][:SHOWN]), remedy=remedy, reason="unread")
         if self.record["refused_values"] and unsent.ACCEPT not in self.accepted:
-            reasons = some(["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]], SHOWN)
+            reasons = name_list(
+                ["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]], SHOWN
+            )
             raise FleetError(
                 "{0} values were not transferred and are saved in {1}: {2}".format(
-                    self.record["refused_values"], plain(self.state.unsent_dir), reasons
+                    self.record["refused_values"], path_text(self.state.unsent_dir), reasons
                 ),
                 remedy="remove the cause and run again, or add {0} to fleet_accept to continue without them".format(unsent.ACCEPT),
                 reason="refused",

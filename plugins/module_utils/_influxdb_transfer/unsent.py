@@ -15,7 +15,7 @@ import threading
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import content, line_protocol
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
@@ -79,7 +79,7 @@ class Unsent(object):
             self.held_back += len(values) if reason in HELD_BACK else 0
             add_reason(self.reasons, dict(self._place, reason=reason, count=len(values), example=example(values[0])))
             if not self._file:
-                make_folder(os.path.dirname(self._path))
+                make_dir(os.path.dirname(self._path))
                 self._file = os.fdopen(os.open(self._path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb")
             for value in values:
                 names = {"series": _encode(value.series), "field": _encode(value.field), "value": _encode(value.literal)}

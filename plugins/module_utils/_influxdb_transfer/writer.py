@@ -22,7 +22,7 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Value
@@ -258,7 +258,7 @@ def _full(failing, text):
     # type: (List[str], str) -> FleetError
     """Return the error for a full disk. failing: the URLs of the affected nodes, if known; text: the server's error."""
     return FleetError(
-        "{0} cannot store writes: {1}".format(some(failing) or "A data node", text),
+        "{0} cannot store writes: {1}".format(name_list(failing) or "A data node", text),
         remedy="free disk space there, restart its service, and run again to resume. If the disk is not full, see its log",
         reason="full",
     )

@@ -11,10 +11,10 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, replace
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, replace
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, job, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
@@ -66,7 +66,9 @@ def trial(params, check_mode):
     if not params["resume"] and not workspace.is_in_use():
         _start(params, workspace)
     if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
-        raise FleetError("Another trial is using {0}".format(plain(workspace.path)), remedy="wait for it, or remove it with state=absent")
+        raise FleetError(
+            "Another trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, or remove it with state=absent"
+        )
     return dict(_follow(params, workspace), changed=False)
 
 
@@ -75,9 +77,11 @@ def _plan(params, workspace):
     dirs = snapshot.directories(params)
     if not catalog.exists(dirs["meta"]):
         raise FleetError("{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported")
-    enclosing = [plain(top) for top in dirs.values() if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)]
+    enclosing = [path_text(top) for top in dirs.values() if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)]
     if enclosing:
-        raise FleetError("The state directory is inside {0}".format(some(enclosing)), remedy="choose another one", reason="unsupported")
+        raise FleetError(
+            "The state directory is inside {0}".format(name_list(enclosing)), remedy="choose another one", reason="unsupported"
+        )
     rehearsal.service_user(params["user"])
     production = resources.process_memory(params["process"])
     limit = resources.memory_limit(params["memory_limit"] * resources.MIB, production, *resources.node_memory())
@@ -89,8 +93,8 @@ def _start(params, workspace):
     # type: (Dict[str, Any], Workspace) -> None
     """The supervisor inherits the lock."""
     plan = _plan(params, workspace)
-    make_folder(os.path.dirname(workspace.path))
-    make_folder(workspace.path)
+    make_dir(os.path.dirname(workspace.path))
+    make_dir(workspace.path)
     if workspace.lock.take({"run_id": params["run_id"]}):
         workspace.remove_data()
         for stale in (workspace.status, workspace.result, workspace.log):
@@ -123,6 +127,6 @@ def _remove(workspace):
     deadline = time.time() + STOP_SECONDS
     while workspace.is_in_use():
         if time.time() > deadline:
-            raise FleetError("The trial in {0} did not stop within {1} seconds".format(plain(workspace.path), STOP_SECONDS))
+            raise FleetError("The trial in {0} did not stop within {1} seconds".format(path_text(workspace.path), STOP_SECONDS))
         time.sleep(PAUSE)
     workspace.remove()

@@ -12,7 +12,7 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
 
@@ -93,7 +93,7 @@ def disk_plan(dirs, storage, work_dir, package_bytes):
         if disk["free"] < needed + DISK_RESERVE:
             raise FleetError(
                 "Not enough disk space for {0}: the trial needs {1}; {2} are free, of which {3} are reserved for production".format(
-                    plain(path), size(needed), size(disk["free"]), size(DISK_RESERVE)
+                    path_text(path), size(needed), size(disk["free"]), size(DISK_RESERVE)
                 ),
                 remedy="free some disk space",
                 reason="disk",
@@ -109,7 +109,7 @@ def shortage(*paths):
         return "The trial was stopped because the node had only {0} of memory left.".format(size(available))
     for path in paths:
         if free_space(path)["free"] < DISK_RESERVE // 2:
-            return "The trial was stopped because the disk of {0} was almost full.".format(plain(path))
+            return "The trial was stopped because the disk of {0} was almost full.".format(path_text(path))
     return ""
 
 

@@ -20,7 +20,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import finish, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -123,5 +123,5 @@ class Server(object):
             raise FleetError(resources.over_limit(self._limit))
         if code == -signal.SIGKILL:
             raise FleetError("The trial server was killed, possibly by the kernel's OOM killer")
-        cause = complaint(log.splitlines()) or "".join(log.splitlines()[-1:]) or "no output"
+        cause = error_line(log.splitlines()) or "".join(log.splitlines()[-1:]) or "no output"
         raise FleetError("The trial server exited with status {0}: {1}".format(code, cause))

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, snapshot
@@ -37,7 +37,7 @@ class Worker(object):
 
     def __init__(self, params, workspace, limit):
         # type: (Dict[str, Any], Any, int) -> None
-        self._params = dict(params, backup_dir=plain(workspace.storage), cluster=False, resume=None)  # type: Dict[str, Any]
+        self._params = dict(params, backup_dir=path_text(workspace.storage), cluster=False, resume=None)  # type: Dict[str, Any]
         self._workspace = workspace
         self._limit = limit
         self._dirs = snapshot.directories(params)
@@ -92,7 +92,7 @@ class Worker(object):
         # type: () -> None
         checked = self._complete("data check", Check(self._params))
         if checked["damage"] and not self._params["accept_damage"]:
-            raise FleetError("Production's files are damaged: " + some(checked["damage"], 3), remedy="repair them before any restart")
+            raise FleetError("Production's files are damaged: " + name_list(checked["damage"], 3), remedy="repair them before any restart")
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
 
     def _clone(self, dirs):
@@ -110,7 +110,7 @@ class Worker(object):
 
     def _verify(self, server):
         # type: (Server) -> None
-        params = dict(self._params, url=self._status["url"], **{part + "_dir": plain(path) for part, path in server.dirs.items()})
+        params = dict(self._params, url=self._status["url"], **{part + "_dir": path_text(path) for part, path in server.dirs.items()})
         self._report(version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(self._params["timeout"]).version)
         try:
             comparison = self._complete("verification", Verification(params))["comparison"]

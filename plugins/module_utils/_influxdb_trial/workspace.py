@@ -19,8 +19,8 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -30,7 +30,7 @@ NAME = "trial"
 class Workspace(object):
     def __init__(self, state_dir):
         # type: (str) -> None
-        self.path = os.path.join(os.path.abspath(local(state_dir)), NAME)
+        self.path = os.path.join(os.path.abspath(os_path(state_dir)), NAME)
         self.lock = Lock(os.path.join(self.path, "lock"))
         self.lease = os.path.join(self.path, "lease")
         self.status = os.path.join(self.path, "status.json")
@@ -56,16 +56,16 @@ class Workspace(object):
         target = self.storage_for(data_dir)
         if target != self.storage:
             os.symlink(target, self.storage)
-            make_folder(os.path.dirname(target))
+            make_dir(os.path.dirname(target))
             remove_entry(target)
-        make_folder(target)
+        make_dir(target)
 
     def remove_data(self):
         # type: () -> None
         parent = os.path.dirname(os.path.realpath(self.storage))
         if parent.endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(parent):
             remove_entry(os.path.join(parent, NAME))
-            if not listed(parent):
+            if not list_dir(parent):
                 os.rmdir(parent)
         remove_entry(self.storage)
         remove_entry(self.package)
@@ -74,7 +74,7 @@ class Workspace(object):
         # type: () -> None
         """The lock goes last: once it is gone, another process may finish the removal."""
         self.remove_data()
-        for name in sorted(listed(self.path), key="lock".__eq__):
+        for name in sorted(list_dir(self.path), key="lock".__eq__):
             remove_entry(os.path.join(self.path, name))
         with unless_removed():
             os.rmdir(self.path)

@@ -22,7 +22,7 @@ import shutil
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
 
 try:
@@ -73,7 +73,7 @@ class Backup(object):
         # type: (List[str], List[str], Dict[str, Any]) -> None
         """Copy the service's files and those to be replaced, and record the facts and the paths to copy later."""
         tools.remove_entry(self._path("files"))
-        make_folder(self._path("files"))
+        make_dir(self._path("files"))
         beside = [os.path.realpath(dest) + ending for dest in dests for ending in LEFT_BESIDE]
         service = [
             dict(self._take_file(entry["path"], os.path.join("files", "service-{0}".format(number))), stays=entry["stays"])
@@ -186,7 +186,7 @@ class Backup(object):
         found = tools.digest_of(dest)
         copy = self._path("replaced", "{0}-{1}".format(os.path.basename(dest), found[:16]))
         if found != self.former(dest).get("sha256") and not os.path.exists(copy):
-            make_folder(self._path("replaced"))
+            make_dir(self._path("replaced"))
             tools.replace_file(dest, copy, os.geteuid(), os.getegid(), 0o600)
 
     def has_kept(self):

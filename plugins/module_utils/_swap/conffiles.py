@@ -16,7 +16,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import PADDING, has_digest, read_bytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE, Installed
 
@@ -46,7 +46,7 @@ class ConffileGuard(object):
         # type: (List[str]) -> None
         """Copy the configuration files and their records."""
         tools.remove_entry(self._directory)
-        make_folder(self._directory)
+        make_dir(self._directory)
         saved = {name: self._save_package(name) for name in self._intact(names)}
         tools.sync_tree(self._directory)
         write_json(self._saved, saved, durable=True)
@@ -58,7 +58,7 @@ class ConffileGuard(object):
         for name in self._intact(names):
             self._repair(name)
         if not self.is_pending():
-            make_folder(self._directory)
+            make_dir(self._directory)
             write_json(self._pending, {name: self._deleted(name) for name in self._intact(names)}, durable=True)
 
     def is_pending(self):

@@ -14,7 +14,7 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, move_aside
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
@@ -184,7 +184,9 @@ class Context(object):
     def set_aside(self):
         # type: () -> List[str]
         """Move aside the files that the old version would misread, and return their new paths."""
-        found = [(os.path.join(_literal(local(one["folder"])), one["pattern"]), local(one["folder"])) for one in self.request.left_by_new]
+        found = [
+            (os.path.join(_literal(os_path(one["folder"])), one["pattern"]), os_path(one["folder"])) for one in self.request.left_by_new
+        ]
         return [move_aside(path, directory) for pattern, directory in found for path in sorted(glob.glob(pattern))]
 
     def prepare_snapshot(self):

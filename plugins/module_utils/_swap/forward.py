@@ -17,7 +17,7 @@ import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
@@ -178,7 +178,7 @@ class Forward(object):
         if self.request.stop_first:
             self.node.service.release()
         self.journal.attempt(self.copies.mark_started)
-        self.node.service.be_patient(self.node.probe.timeout)
+        self.node.service.extend_start_timeout(self.node.probe.timeout)
         self.node.service.reload()
         return True
 
@@ -299,7 +299,7 @@ class Swap(object):
             return "{0}: {1}".format(type(error).__name__, error)
         lines = error.facts.get("log_tail") or []
         self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
-        why = complaint(lines)
+        why = error_line(lines)
         return str(error).rstrip(".") + ("; from its log: " + why if why else "")
 
     def _end(self, outcome, error=""):

@@ -151,7 +151,7 @@ class Rollback(object):
         # type: () -> Optional[bool]
         if self.request.stop_first:  # a killed installation may have left it held
             self.node.service.release()
-        self.node.service.be_patient(self.node.old_probe.timeout)
+        self.node.service.extend_start_timeout(self.node.old_probe.timeout)
         self.node.service.reload()
         return True
 

@@ -14,7 +14,7 @@ import time
 import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context
@@ -60,7 +60,7 @@ class Call(object):
     def perform(self, wait):
         # type: (float) -> Dict[str, Any]
         """Run the swap and wait a limited time; the result says whether it finished."""
-        make_folder(self.store.folder)
+        make_dir(self.store.folder)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
         if not self._take_lock(holder):
             return self._join(wait)

@@ -51,7 +51,7 @@ def _restore_directory(entry):
     missing = not os.path.lexists(entry["path"])
     if missing:
         os.mkdir(entry["path"], 0o700)
-    return (not os.path.islink(entry["path"]) and files.own_again(dict(entry, below=False))) or missing
+    return (not os.path.islink(entry["path"]) and files.restore_owner(dict(entry, below=False))) or missing
 
 
 def _restore_pid_file(entry, processes):

@@ -65,7 +65,7 @@ class ServiceState(object):
         """Undo the installation's changes and return the affected paths. back is true in a rollback."""
         before = self.copies.before()
         changed = self.copies.restore_service_files(all_of_it=back)
-        changed += [entry["path"] for entry in before.get("folders", []) if tools.own_again(entry)]
+        changed += [entry["path"] for entry in before.get("folders", []) if tools.restore_owner(entry)]
         changed += runtime.restore(before.get("runtime", []), self.node.processes)
         if before.get("enabled") is False and self.node.service.enabled():
             self.node.service.disable()

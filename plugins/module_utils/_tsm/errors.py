@@ -13,7 +13,7 @@ import struct
 import zlib
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 
 try:
     from typing import Any, Iterator  # noqa: F401 (read by type comments)
@@ -30,7 +30,7 @@ class Damaged(FleetError):
     def __init__(self, path, cause):
         # type: (str, Any) -> None
         why = "a record is truncated or malformed" if isinstance(cause, MALFORMED[1:]) else cause
-        self.sentence = "{0} is damaged: {1}".format(plain(path), why)
+        self.sentence = "{0} is damaged: {1}".format(path_text(path), why)
         super(Damaged, self).__init__(self.sentence, reason="damaged")
 
 

@@ -13,7 +13,7 @@ import errno
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter, merged
@@ -41,13 +41,13 @@ def find(data_dir):
 
 def _directories(parent):
     # type: (str) -> List[str]
-    return [name for name in listed(parent) if os.path.isdir(os.path.join(parent, name))]
+    return [name for name in list_dir(parent) if os.path.isdir(os.path.join(parent, name))]
 
 
 def names(directory, suffix):
     # type: (str, str) -> List[str]
     """Return the files of one kind, in the order in which the server reads them."""
-    return [name for name in listed(directory) if name.endswith(suffix)]
+    return [name for name in list_dir(directory) if name.endswith(suffix)]
 
 
 @contextlib.contextmanager
@@ -108,7 +108,7 @@ class Shard(object):
                 if found == names(self.data_dir, tsm_file.SUFFIX):
                     return
             self._close_files()
-        raise FleetError("The TSM files in {0} keep changing or cannot be opened".format(plain(self.data_dir)), remedy="run again")
+        raise FleetError("The TSM files in {0} keep changing or cannot be opened".format(path_text(self.data_dir)), remedy="run again")
 
     def _open(self, name):
         # type: (str) -> None

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 
 _UNITS = {"": 1, "s": 1, "m": 60, "h": 3600}
@@ -45,7 +45,7 @@ def _agreed(name: str, told: Mapping[str, Any]) -> Any:
     for host, value in told.items():
         values.setdefault(repr(value), []).append(host)
     if len(values) > 1:
-        found = "; ".join(f"{value} for {some(names, 3)}" for value, names in values.items())
+        found = "; ".join(f"{value} for {name_list(names, 3)}" for value, names in values.items())
         raise FleetError(
             f"fleet_{name} is {found}",
             "one value for all hosts of a run",

@@ -21,11 +21,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
-    Sheet,
+    TomlEditor,
     is_secret,
     parse,
-    plain,
-    written,
+    source_text,
+    unwrap,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release
 
@@ -115,7 +115,7 @@ def merge(
         old=_Config(parse(old_text.removeprefix(MARK), "The configuration")),
         defaults=_Config(parse(old_defaults_text, 'The output of the old "influxd config"')),
         new=_Config(parse(new_text, "The packaged configuration of the new version")),
-        sheet=Sheet(new_text),
+        sheet=TomlEditor(new_text),
         source=release(from_version),
         target=target,
         environment=environment or {},
@@ -156,7 +156,7 @@ class _Merger:
     old: _Config
     defaults: _Config
     new: _Config
-    sheet: Sheet
+    sheet: TomlEditor
     source: Release
     target: Release
     environment: Mapping[str, str]
@@ -190,11 +190,11 @@ class _Merger:
 
     def _carry_top_bind_address(self) -> None:
         """0.10 and 0.11 use the top-level bind-address for backups if that of [meta] is empty."""
-        if self.source < (0, 12) and plain(self.old.values.get(_OLD_BACKUP)) == "":
+        if self.source < (0, 12) and unwrap(self.old.values.get(_OLD_BACKUP)) == "":
             self.old.values[_OLD_BACKUP] = self.old.values.pop(_BACKUP, self.defaults.values[_BACKUP])
 
     def _is_default(self, place: Place, value: Any) -> bool:
-        return place in self.defaults.values and same(plain(value), plain(self.defaults.values[place]))
+        return place in self.defaults.values and same(unwrap(value), unwrap(self.defaults.values[place]))
 
     def _target_key(self, place: Place, value: Any, entry: int | None = None) -> Place | None:
         """Return a value's key in the target version. Record it as dropped if either version ignores it."""
@@ -240,14 +240,14 @@ class _Merger:
         """Carry over a listener's entries, unless they are just the default entry."""
         ours = {"enabled": False, **(self.defaults.entries.get(name) or [{}])[0]}
         if len(entries) == 1 and all(
-            key in ours and same(plain(item), plain(ours[key])) for key, item in entries[0].items()
+            key in ours and same(unwrap(item), unwrap(ours[key])) for key, item in entries[0].items()
         ):
             entries = []
         kept = [
             {key: item for key, item in entry.items() if self._target_key((name, key), item, number)}
             for number, entry in enumerate(entries)
         ]
-        if not kept and any(plain(entry.get("enabled")) for entry in self.new.entries.get(name, ())):
+        if not kept and any(unwrap(entry.get("enabled")) for entry in self.new.entries.get(name, ())):
             kept = [{"enabled": False}]
         if kept:
             self.listeners[name] = kept
@@ -269,19 +269,19 @@ class _Merger:
     def _keep_reporting_off(self) -> None:
         """Keep usage reporting off: it is opt-in in Debian's builds and opt-out in the vendor's."""
         reports = ChainMap(self.old.values, self.defaults.values).get(_DEBIAN_REPORTS)
-        if reports is not None and not plain(reports):
+        if reports is not None and not unwrap(reports):
             self.chosen[_NO_REPORTS] = _NO_REPORTS, True
 
     def _write(self) -> None:
         for place, packaged in keys.PATHS.items():
-            if place not in self.chosen and plain(self.new.values.get(place)) != packaged:
+            if place not in self.chosen and unwrap(self.new.values.get(place)) != packaged:
                 self.chosen[place] = place, packaged
         # Sorted, so that merging again writes them in the same order.
         for place, (_spelling, value) in sorted(self.chosen.items()):
-            if place not in self.new.values or plain(self.new.values[place]) != plain(value):
-                self.sheet.put(*place, written(value))
+            if place not in self.new.values or unwrap(self.new.values[place]) != unwrap(value):
+                self.sheet.put(*place, source_text(value))
         for name, entries in self.listeners.items():
-            texts = [{key: written(item) for key, item in entry.items()} for entry in entries]
+            texts = [{key: source_text(item) for key, item in entry.items()} for entry in entries]
             self.sheet.replace_array(name, texts)
 
     def _verify(self, text: str) -> None:
@@ -290,7 +290,7 @@ class _Merger:
         lost = [
             where(place)
             for place, (_spelling, value) in self.chosen.items()
-            if result.values.get(place) != plain(value)
+            if result.values.get(place) != unwrap(value)
         ]
         lost += [
             f"[[{name}]]"
@@ -333,7 +333,7 @@ class _Merger:
     def _old_default(self, place: Place, otherwise: Any) -> Any:
         """Return the old default as the binary prints it, under either name of the key, or else from the table."""
         printed = (value for one, value in self.defaults.values.items() if keys.home(one) == place)
-        return next(map(plain, printed), otherwise)
+        return next(map(unwrap, printed), otherwise)
 
     def _changes(self) -> list[Told]:
         message = []
@@ -371,7 +371,7 @@ class _Merger:
         place = ("http", "max-row-limit")
         if place not in self.old.values or not self._is_read(place):
             return
-        value = plain(self.old.values[place])
+        value = unwrap(self.old.values[place])
         if place not in self.chosen and self._passes((1, 2, 2)):
             message = f"max-row-limit = {value} is the old default and is not carried over: results are no longer truncated at {value} rows"
             yield finding(
@@ -385,7 +385,7 @@ class _Merger:
 
     def _admin(self) -> Iterator[Finding]:
         place = ("admin", "enabled")
-        if self._passes((1, 3)) and plain(self.old.values.get(place, self.defaults.values.get(place))) is True:
+        if self._passes((1, 3)) and unwrap(self.old.values.get(place, self.defaults.values.get(place))) is True:
             message = "The web administration interface is enabled, and 1.3 removes it: its port (8083 by default) will be closed"
             yield finding(
                 "config-admin", "warning", message, "inform its users; Chronograf is the vendor's replacement"
@@ -425,18 +425,18 @@ class _Merger:
 
 def _bind_address(values: Mapping[Place, Any], section: str) -> Address | None:
     """Return a section's bind address, or None if it is disabled. The top-level backup service is always enabled."""
-    if section and not plain(values.get((section, "enabled"))):
+    if section and not unwrap(values.get((section, "enabled"))):
         return None
     bind = values.get((section, "bind-address"))
-    return Address.of(str(plain(bind)), where((section, "bind-address")))
+    return Address.of(str(unwrap(bind)), where((section, "bind-address")))
 
 
 def plain_all(entries: Sequence[Mapping[str, Any]] | None) -> list[dict[str, Any]]:
     """Return entries with plain Python values."""
-    return [{key: plain(item) for key, item in entry.items()} for entry in entries or ()]
+    return [{key: unwrap(item) for key, item in entry.items()} for entry in entries or ()]
 
 
 def _masked(key: str, value: Any) -> Any:
     """Return a value for the report, with secrets masked."""
     bare = key.rsplit(" ", 1)[-1]
-    return "***" if is_secret(bare) and plain(value) else plain(value)
+    return "***" if is_secret(bare) and unwrap(value) else unwrap(value)

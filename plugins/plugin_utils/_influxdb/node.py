@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     unfinished,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurped
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
 
 UNKNOWN = "1.8.10"
@@ -65,7 +65,7 @@ def configured(look: Facts, config: Facts, path: str) -> dict[str, Any]:
     }
     try:
         known = version if parse(version) else UNKNOWN
-        node["settings"] = influxdb_settings.settings(slurped(config, path), look["environment"], known, path)
+        node["settings"] = influxdb_settings.settings(slurp_text(config, path), look["environment"], known, path)
     except FleetError as error:
         node["config_error"] = str(error)
     return node

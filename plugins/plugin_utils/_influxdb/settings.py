@@ -16,7 +16,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import Place
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, plain
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, unwrap
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
 
 PACKAGED_PATH = "/etc/influxdb/influxdb.conf"
@@ -166,7 +166,7 @@ class Lookup:
 
 def _fold(table: Any) -> dict[str, Any]:
     """Lower-case the keys of a table, because influxd ignores their case."""
-    return {str(key).lower(): plain(value) for key, value in table.items()} if isinstance(table, Mapping) else {}
+    return {str(key).lower(): unwrap(value) for key, value in table.items()} if isinstance(table, Mapping) else {}
 
 
 def _flag(value: str) -> bool:

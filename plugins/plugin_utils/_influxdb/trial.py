@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.resources import size
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import has_raft
@@ -102,7 +102,7 @@ def _details(node: Facts) -> list[str]:
         return ["not started in check mode", disk, f"memory limit {size(node['memory_limit_bytes'])}"]
     details = [node["reason"].rstrip(".") or node["comparison"]["sentence"]]
     if node["status"] == "partial":
-        details.append(f"not compared: {some(gaps(node['comparison']), 3)}")
+        details.append(f"not compared: {name_list(gaps(node['comparison']), 3)}")
     if node["startup_seconds"] is not None:
         details.append(f"start-up {node['startup_seconds']:.1f} s")
     if node["peak_memory_bytes"]:

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurped
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 Facts = Mapping[str, Any]
@@ -109,7 +109,7 @@ def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> 
     """
     resume = unfinished(look, SWAP_ID)
     installed = look["package"]["upstream"]
-    settings = _settings(look, slurped(config, path), installed, path)
+    settings = _settings(look, slurp_text(config, path), installed, path)
     node = {
         **look,
         "config_path": path,

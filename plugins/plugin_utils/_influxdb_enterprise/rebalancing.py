@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.moving import data_nodes, members_of
@@ -93,7 +93,7 @@ def outcome(result: Facts) -> list[str]:
         lines.append("Every shard has the replication factor of its retention policy.")
     if result["unread"]:
         lines.append(
-            f"Not inspected, as their data nodes show no shard at all: {some(result['unread'])}. Run again once these are up."
+            f"Not inspected, as their data nodes show no shard at all: {name_list(result['unread'])}. Run again once these are up."
         )
     if record := result.get("comparison"):
         gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])

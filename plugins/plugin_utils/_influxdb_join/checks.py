@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
@@ -63,10 +63,12 @@ def host_findings(checks: Facts, config: Facts, hosts: Sequence[str], peers: Fac
 
 def _storage(checks: Facts, peers: Facts) -> Iterator[Finding]:
     if checks["obstacles"]:
-        message = f"The server's directories cannot be moved aside: {some(checks['obstacles'])}"
+        message = f"The server's directories cannot be moved aside: {name_list(checks['obstacles'])}"
         yield finding("join-directories", "error", message, "give each its own directory below the mount point")
     if checks["missing_files"]:
-        yield finding("join-config", "error", f"Missing on the host: {some(checks['missing_files'])}", "copy it there")
+        yield finding(
+            "join-config", "error", f"Missing on the host: {name_list(checks['missing_files'])}", "copy it there"
+        )
     remote = [{"path": host, "free": one["free"], "needed": checks["needed_bytes"]} for host, one in peers.items()]
     for disk in [*checks["disks"], *remote]:
         if disk["free"] is not None and disk["free"] < disk["needed"]:
@@ -77,7 +79,9 @@ def _storage(checks: Facts, peers: Facts) -> Iterator[Finding]:
 def _names(checks: Facts, config: Facts, hosts: Sequence[str], peers: Facts) -> Iterator[Finding]:
     name, remedy = config["hostname"], "correct DNS or /etc/hosts, or set influxdb_to_enterprise_hostname"
     if checks["unresolved"]:
-        yield finding("name-unresolved", "error", f"The server cannot resolve {some(checks['unresolved'])}", remedy)
+        yield finding(
+            "name-unresolved", "error", f"The server cannot resolve {name_list(checks['unresolved'])}", remedy
+        )
     for host in hosts:
         addresses = peers.get(host, {}).get("addresses", ())
         wrong = [one for one in addresses if one in (*checks["foreign_addresses"], "::1") or one.startswith("127.")]
@@ -87,7 +91,7 @@ def _names(checks: Facts, config: Facts, hosts: Sequence[str], peers: Facts) -> 
         elif not addresses:
             yield finding("name-unresolved", "error", f"{host} cannot resolve {name}", remedy)
         elif wrong:
-            message = f"{host} resolves {name} to {some(wrong)}, which is not an address of the server"
+            message = f"{host} resolves {name} to {name_list(wrong)}, which is not an address of the server"
             yield finding("name-mismatch", "blocker", message, remedy)
 
 
@@ -113,11 +117,11 @@ def data_findings(move: Facts, metadata: Facts, replication: int, writers: Seque
     """Return the findings about clients and data. metadata: all that the server has."""
     found = []
     if writers:
-        message = f"Clients still write to the server: {some(list(writers))}"
+        message = f"Clients still write to the server: {name_list(list(writers))}"
         found.append(finding("clients-writing", "blocker", message, "stop them, or accept that their writes fail"))
     left = {one["name"] for one in metadata["databases"]} - {INTERNAL, *moving.databases(move)}
     if left:
-        message = f"These databases are not selected and would no longer be served: {some(sorted(left))}"
+        message = f"These databases are not selected and would no longer be served: {name_list(sorted(left))}"
         found.append(finding("databases-left", "blocker", message, "add them to influxdb_to_enterprise_databases"))
     if int(replication) == 1:
         message = "With a replication factor of 1, a rollback is refused until this node's shards are copied"
@@ -144,12 +148,12 @@ def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
     shards = [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
     last = [shard["id"] for shard in shards if [owner["address"] for owner in shard["owners"]] == own]
     if last:
-        message = f"The node has the only replica of these shards: {some(last)}"
+        message = f"The node has the only replica of these shards: {name_list(last)}"
         return [finding("last-copy", "error", message, "copy them to another data node with influxdb_cluster_shard")]
     message = "The server returns to its data from before the join. Later writes stay in the cluster only"
     return [finding("writes-since-join", "warning", message, "export them from the cluster if the server needs them")]
 
 
 def _damaged(join: Facts) -> list[Finding]:
-    message = f"The saved OSS server is missing or changed: {some(join['damaged'], 3)}"
+    message = f"The saved OSS server is missing or changed: {name_list(join['damaged'], 3)}"
     return [finding("rollback-removed", "error", message, "restore it from your own backup")] if join["damaged"] else []

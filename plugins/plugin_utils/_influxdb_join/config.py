@@ -15,7 +15,14 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, Sheet, mask, parse, slurped, written
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
+    MARK,
+    TomlEditor,
+    mask,
+    parse,
+    slurp_text,
+    source_text,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 Facts = Mapping[str, Any]
@@ -27,12 +34,12 @@ _KEY = re.compile(r"[\w-]*")
 
 def node_config(file: Facts, node: Facts, options: Facts) -> str:
     """Return the server's configuration (the result of slurp) with the settings that a data node needs."""
-    text = slurped(file, node["config_path"]).removeprefix(MARK)
-    sheet = Sheet(text)
+    text = slurp_text(file, node["config_path"]).removeprefix(MARK)
+    sheet = TomlEditor(text)
     for (section, key), value in _changes(text, node, options).items():
         if value is None or isinstance(value, Mapping) or not _KEY.fullmatch(section + key):
             raise FleetError(f"influxdb_to_enterprise_config has no usable value for {section}.{key}")
-        sheet.put(section, key, written(value))
+        sheet.put(section, key, source_text(value))
     return str(sheet)
 
 
@@ -63,7 +70,7 @@ def _changes(text: str, node: Facts, options: Facts) -> dict[tuple[str, str], An
 def config_facts(file: Facts, node: Facts, options: Facts) -> dict[str, Any]:
     """Return the data node's effective settings and a masked diff, or {"error": message}."""
     try:
-        old, new = slurped(file, node["config_path"]), node_config(file, node, options)
+        old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
         look, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
         _validate(look, options["version"])
         if any(effective[part] != node["settings"][part] for part in DIRECTORIES):

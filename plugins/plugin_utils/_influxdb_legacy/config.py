@@ -16,7 +16,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import Sheet, parse, plain, written
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import TomlEditor, parse, source_text, unwrap
 
 _KINDS = {bool: "true or false", int: "a whole number", str: "text in quotes", list: "a list", dict: "a section"}
 _PLUGINS = ("graphite", "udp", "udp_servers")
@@ -79,7 +79,7 @@ def _wrong_type(where: str, expected: str) -> FleetError:
 
 
 def _read(text: str, path: str) -> _Table:
-    return _Table("", plain(parse(text, path)))
+    return _Table("", unwrap(parse(text, path)))
 
 
 def settings(text: str, path: str) -> dict[str, Any]:
@@ -212,7 +212,7 @@ def quiet(text: str, port: int) -> str:
     raft and protobuf ports stay, because cluster members need them. Raises FleetError for an invalid or used port.
     """
     what = "The configuration"
-    before, file, sheet = settings(text, what), _read(text, what), Sheet(text)
+    before, file, sheet = settings(text, what), _read(text, what), TomlEditor(text)
     _refuse_port(file, port)
     sheet.put("api", "port", str(port))
     for key, off in (("ssl-port", "0"), ("ssl-cert", '""')):
@@ -255,7 +255,7 @@ def _without_listeners(text: str) -> str:
     for section, plugins in document.items():
         if section.lower() == "input_plugins":
             _disable(plugins)
-    return written(document)
+    return source_text(document)
 
 
 def _disable(item: Any) -> None:

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     unfinished,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurped
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
 SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
@@ -52,7 +52,7 @@ def looked_at(look: Facts, config: Facts, path: str, note: Facts, hosts: Sequenc
         "api": {"reason": None, "message": None},
     }
     try:
-        node["settings"] = settings(slurped(config, path), path)
+        node["settings"] = settings(slurp_text(config, path), path)
     except FleetError as error:
         node["config_error"] = str(error)
     return node
@@ -69,7 +69,7 @@ def asked(node: Facts, answer: Facts) -> dict[str, Any]:
 
 def quiet_config(config: Facts, path: str, port: int) -> str:
     """Return the configuration that keeps clients out. config is a slurp result."""
-    return quiet(slurped(config, path), port)
+    return quiet(slurp_text(config, path), port)
 
 
 def address(config: Facts, path: str, host: str) -> dict[str, Any]:
@@ -77,7 +77,7 @@ def address(config: Facts, path: str, host: str) -> dict[str, Any]:
 
     HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute.
     """
-    found = settings(slurped(config, path), path)["api"]
+    found = settings(slurp_text(config, path), path)["api"]
     bound = found["bind_address"].strip("[]")
     own = "127.0.0.1" if bound in ("", "0.0.0.0", "::") else bound
     ssl = found["port"] is None and found["ssl_port"] is not None

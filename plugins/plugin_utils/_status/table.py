@@ -9,7 +9,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
 
@@ -27,7 +27,7 @@ def table(nodes: Sequence[Status]) -> str:
         for note in filter(None, (node["health_detail"], *node["unfinished"], node["route_detail"])):
             notes.setdefault(note, []).append(node["name"])
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
-    return "\n".join([*lines, "", *(wrapper.fill(f"{some(names)}: {note}") for note, names in notes.items())])
+    return "\n".join([*lines, "", *(wrapper.fill(f"{name_list(names)}: {note}") for note, names in notes.items())])
 
 
 def _row(node: Status) -> tuple[str, ...]:

@@ -19,8 +19,8 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import (
     differences,
     named_on_disk,
@@ -72,9 +72,9 @@ class Backup(object):
         self.params = params
         self.run_command = run_command
         self.clock = clock
-        self.dest = local(params["dest"])
-        self.raft = os.path.join(local(params["meta_dir"]), RAFT)
-        self.folders = [local(params["data_dir"]), local(params["wal_dir"])]
+        self.dest = os_path(params["dest"])
+        self.raft = os.path.join(os_path(params["meta_dir"]), RAFT)
+        self.folders = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
 
     def kept(self):
         # type: () -> Optional[Dict[str, Any]]
@@ -87,9 +87,9 @@ class Backup(object):
         content = content_of(path)
         if hashlib.sha256(content).hexdigest() != note["sha256"]:
             raise FleetError(
-                "{0} has changed since it was verified".format(plain(path)),
+                "{0} has changed since it was verified".format(path_text(path)),
                 "sha256 " + note["sha256"],
-                "move {0} away and run again to take a new backup".format(plain(self.dest)),
+                "move {0} away and run again to take a new backup".format(path_text(self.dest)),
             )
         return self._result(note, self._verified(path, content, shards_on_disk(self.folders)))
 
@@ -142,7 +142,7 @@ class Backup(object):
     def _new_directory(self):
         # type: () -> str
         """Use a new directory, because a restore would pick up the files of an interrupted attempt."""
-        make_folder(self.dest)
+        make_dir(self.dest)
         taken = [int(found.group(1)) for found in map(ATTEMPT.match, os.listdir(self.dest)) if found]
         folder = os.path.join(self.dest, "attempt-{0}".format(max(taken + [0]) + 1))
         os.mkdir(folder, 0o700)
@@ -151,7 +151,9 @@ class Backup(object):
     def _raft_digest(self):
         # type: () -> str
         if not os.path.isdir(self.folders[0]):
-            raise FleetError("There is no directory {0}".format(plain(self.folders[0])), "the server's data directory", "correct data_dir")
+            raise FleetError(
+                "There is no directory {0}".format(path_text(self.folders[0])), "the server's data directory", "correct data_dir"
+            )
         if not os.path.isfile(self.raft):
             raise no_raft(self.raft, self.folders)
         return sha256(self.raft)
@@ -159,13 +161,13 @@ class Backup(object):
     def _verified(self, path, content, on_disk):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
         """Parse the backup and check it against the server's metadata and the shards on disk."""
-        metastore = parse(content, plain(path))
+        metastore = parse(content, path_text(path))
         expected = expected_shards(self.params["shards"], self.clock())
         wrong = differences(self.params["expect"], metastore)
         wrong += unknown_to_backup(expected, metastore) + unknown_on_disk(on_disk, metastore)
         if wrong:
             raise FleetError(
-                "{0} is not the metadata of this server: {1}".format(plain(path), "; ".join(wrong[:MAX_LISTED])),
+                "{0} is not the metadata of this server: {1}".format(path_text(path), "; ".join(wrong[:MAX_LISTED])),
                 "exactly the server's metadata, including every shard on disk",
                 "query the server and run again, because its metadata may have changed. If shards on disk are"
                 " unknown to the server, move them away first",
@@ -176,7 +178,7 @@ class Backup(object):
     def _result(self, note, metastore):
         # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
         result = {key: note[key] for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
-        return dict(result, path=plain(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore))
+        return dict(result, path=path_text(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore))
 
 
 def sole_backup(folder):
@@ -186,7 +188,7 @@ def sole_backup(folder):
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
         return os.path.join(folder, names[0])
     raise FleetError(
-        "{0} holds {1}".format(plain(folder), ", ".join(plain(name) for name in names) or "no backup of the metastore"),
+        "{0} holds {1}".format(path_text(folder), ", ".join(path_text(name) for name in names) or "no backup of the metastore"),
         "exactly one meta.NN, because a restore takes the last meta.* even if it is incomplete",
         "take a new backup into an empty directory",
     )
@@ -199,7 +201,7 @@ def no_raft(raft, folders):
     told = "; ".join("{0} ({1})".format(name, ", ".join(policies)) for name, policies in named)
     return FleetError(
         "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}".format(
-            plain(raft), told or "none"
+            path_text(raft), told or "none"
         ),
         "the metastore of the running server",
         "correct meta_dir, or restore the directory from a backup. No other file holds the users, durations and queries",

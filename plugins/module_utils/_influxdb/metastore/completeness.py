@@ -18,7 +18,7 @@ import re
 from ansible.module_utils.common.text.converters import container_to_text, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import shards_of
@@ -150,11 +150,11 @@ def shards_on_disk(folders):
     # type: (List[str]) -> Set[Shard]
     """List the shards of any format in the data and WAL directories."""
     return {
-        (plain(database), plain(policy), int(number))
+        (path_text(database), path_text(policy), int(number))
         for folder in folders
         for database in _folders(folder)
         for policy in _folders(os.path.join(folder, database))
-        for number in listed(os.path.join(folder, database, policy))
+        for number in list_dir(os.path.join(folder, database, policy))
         if number.isdigit() and database != INTERNAL
     }
 
@@ -165,13 +165,13 @@ def named_on_disk(folders):
     found = {}  # type: Dict[str, Set[str]]
     for folder in folders:
         for database in _folders(folder):
-            found.setdefault(plain(database), set()).update(plain(name) for name in _folders(os.path.join(folder, database)))
+            found.setdefault(path_text(database), set()).update(path_text(name) for name in _folders(os.path.join(folder, database)))
     return {database: sorted(policies) for database, policies in found.items() if database != INTERNAL}
 
 
 def _folders(path):
     # type: (str) -> List[str]
-    return [name for name in listed(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
+    return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def unknown_on_disk(on_disk, metastore):

@@ -14,7 +14,7 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import locked
 
 try:
@@ -35,7 +35,7 @@ def refuse_running(meta, raft, proc="/proc"):
         return
     named = ", ".join("{0} ({1})".format(process["pid"], " ".join(process["args"])) for process in running)
     raise FleetError(
-        "influxd is running on {0}: {1}".format(plain(meta), "process " + named if named else "its raft.db is locked"),
+        "influxd is running on {0}: {1}".format(path_text(meta), "process " + named if named else "its raft.db is locked"),
         "a stopped server",
         "stop the service, and make sure that nothing restarts it",
     )

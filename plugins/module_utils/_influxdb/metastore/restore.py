@@ -20,9 +20,9 @@ import stat
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, sole_backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
@@ -61,10 +61,10 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
 def put_back(meta_dir, keep):
     # type: (str, str) -> bool
     """Restore the original meta directory of a stopped server. Return False if keep has no copy."""
-    kept = OriginalCopy(local(keep))
+    kept = OriginalCopy(os_path(keep))
     if not os.path.isdir(kept.former):
         return False
-    kept.put_back(os.path.realpath(local(meta_dir)))
+    kept.put_back(os.path.realpath(os_path(meta_dir)))
     return True
 
 
@@ -94,7 +94,7 @@ class OriginalCopy(object):
         """Fail if an existing copy differs from the current directory. The copy is never replaced."""
         if os.path.isdir(self.former) and not self.is_interrupted() and tools.survey(self.former) != tools.survey(meta):
             raise FleetError(
-                "{0} holds another state of {1} than the current one".format(plain(self.former), plain(meta)),
+                "{0} holds another state of {1} than the current one".format(path_text(self.former), path_text(meta)),
                 "a new directory, or a copy of the current state",
                 "set keep to another directory",
             )
@@ -103,13 +103,15 @@ class OriginalCopy(object):
         # type: (str) -> None
         if os.path.isdir(self.former):
             return
-        make_folder(self.folder)
+        make_dir(self.folder)
         partial = self.former + ".partial"
         tools.remove_entry(partial)
         tools.copy_entry(meta, partial)
         copy_times(meta, partial)
         if tools.survey(partial) != tools.survey(meta):
-            raise FleetError("The copy {0} differs from {1}".format(plain(partial), plain(meta)), "an equal copy", "check both disks")
+            raise FleetError(
+                "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)), "an equal copy", "check both disks"
+            )
         tools.sync_tree(partial)
         os.rename(partial, self.former)
 
@@ -132,13 +134,13 @@ class Restore(object):
         self.params = params
         self.run_command = run_command
         self.clock = clock
-        self.meta = os.path.realpath(local(params["meta_dir"]))
+        self.meta = os.path.realpath(os_path(params["meta_dir"]))
         self.raft = os.path.join(self.meta, RAFT)
         self.meta_db = os.path.join(self.meta, META_DB)
-        self.kept = OriginalCopy(os.path.realpath(local(params["keep"])))
+        self.kept = OriginalCopy(os.path.realpath(os_path(params["keep"])))
         self.owner = owner_of(params["owner"], params["group"])
-        self.content = expected_backup(local(params["backup"]), params["sha256"])
-        self.metastore = parse(self.content, plain(params["backup"]))
+        self.content = expected_backup(os_path(params["backup"]), params["sha256"])
+        self.metastore = parse(self.content, path_text(params["backup"]))
 
     def is_restored(self):
         # type: () -> bool
@@ -178,13 +180,13 @@ class Restore(object):
     def _run(self):
         # type: () -> None
         """influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go)."""
-        folder = os.path.dirname(local(self.params["backup"]))
+        folder = os.path.dirname(os_path(self.params["backup"]))
         argv = [self.params["program"], "restore", "-metadir=" + self.meta, folder]
         result = self.run_command(["timeout", "-k", "10", str(self.params["timeout"])] + argv)
         if result.rc == 0:
             return
         raise FleetError(
-            "{0} failed (exit code {1}): {2}".format(plain(" ".join(argv)), result.rc, said(result)),
+            "{0} failed (exit code {1}): {2}".format(path_text(" ".join(argv)), result.rc, failure_text(result)),
             "a restored metastore",
             "check that the binary is 0.12 or later; the meta directory is unchanged",
         )
@@ -193,15 +195,17 @@ class Restore(object):
         # type: () -> int
         """Check that meta.db equals the backup and that raft.db is gone. Return the metastore's index."""
         if os.path.exists(self.raft):
-            raise FleetError("{0} is still there".format(plain(self.raft)), "that the restore removes it, as that of 0.12 and later does")
+            raise FleetError(
+                "{0} is still there".format(path_text(self.raft)), "that the restore removes it, as that of 0.12 and later does"
+            )
         found = load(self.meta_db)
         wrong = [part for part in RESTORED_PARTS if found[part] != self.metastore[part]]
         if not same_passwords(metastore_in(self.content), content_of(self.meta_db)):
             wrong.append("passwords")
         if wrong:
             raise FleetError(
-                "{0} differs from the backup in {1}".format(plain(self.meta_db), ", ".join(wrong)),
-                "what {0} holds".format(plain(self.params["backup"])),
+                "{0} differs from the backup in {1}".format(path_text(self.meta_db), ", ".join(wrong)),
+                "what {0} holds".format(path_text(self.params["backup"])),
                 "check that no other process uses the meta directory, which is unchanged",
             )
         # influxd restore only removes this if raft.db existed.
@@ -218,7 +222,7 @@ class Restore(object):
         except EnvironmentError as second:
             raise FleetError(
                 "{0} The meta directory could not be put back: {1}".format(error, second),
-                remedy="run again, which puts it back first, or copy {0} to {1}".format(plain(self.kept.former), plain(self.meta)),
+                remedy="run again, which puts it back first, or copy {0} to {1}".format(path_text(self.kept.former), path_text(self.meta)),
             )
 
     def result(self, changed, started):
@@ -226,9 +230,9 @@ class Restore(object):
         restored = self.is_restored()
         return {
             "changed": changed,
-            "path": plain(self.meta_db),
+            "path": path_text(self.meta_db),
             "sha256": sha256(self.meta_db) if restored else None,
-            "kept": plain(self.kept.former),
+            "kept": path_text(self.kept.former),
             "counts": counts(self.metastore),
             "restored_at": self.kept.note()["restored_at"] if restored else None,
             "seconds": round(self.clock() - started, 3),
@@ -242,10 +246,10 @@ def expected_backup(path, digest):
     # type: (str, str) -> bytes
     """Read the backup, which must be the only one in its directory and have the verified checksum."""
     if os.path.basename(sole_backup(os.path.dirname(path))) != os.path.basename(path):
-        raise FleetError("{0} is not the backup in its directory".format(plain(path)), "the path of a meta.NN", "correct backup")
+        raise FleetError("{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup")
     if sha256(path) != digest:
         raise FleetError(
-            "{0} has the SHA-256 {1}".format(plain(path), sha256(path)),
+            "{0} has the SHA-256 {1}".format(path_text(path), sha256(path)),
             digest + ", as when it was verified",
             "take a new backup with the old version",
         )
@@ -255,14 +259,16 @@ def expected_backup(path, digest):
 def refuse_nested(meta, keep):
     # type: (str, str) -> None
     if (keep + os.sep).startswith(meta + os.sep) or (meta + os.sep).startswith(keep + os.sep):
-        raise FleetError("{0} and {1} overlap".format(plain(keep), plain(meta)), "separate directories", "set keep to another directory")
+        raise FleetError(
+            "{0} and {1} overlap".format(path_text(keep), path_text(meta)), "separate directories", "set keep to another directory"
+        )
 
 
 def refuse_meta_db(path):
     # type: (str) -> None
     if os.path.exists(path):
         raise FleetError(
-            "{0} exists and was not restored from this backup".format(plain(path)),
+            "{0} exists and was not restored from this backup".format(path_text(path)),
             "the meta directory of 0.10 or 0.11",
             "check which version last used this directory: a restore would overwrite its metastore",
         )
@@ -273,14 +279,14 @@ def refuse_stale(raft, digest):
     """Fail if raft.db, and so the metadata, changed after the backup."""
     if not os.path.isfile(raft):
         raise FleetError(
-            "There is no {0}".format(plain(raft)),
+            "There is no {0}".format(path_text(raft)),
             "the metastore of 0.10 or 0.11, which the backup was taken from",
             "correct meta_dir, or restore the directory from a backup",
         )
     found = sha256(raft)
     if found != digest:
         raise FleetError(
-            "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(plain(raft), found),
+            "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(path_text(raft), found),
             digest,
             "start the old version and take a new backup. Restoring a stale one mixes up databases",
             reason="metastore-stale",

@@ -17,7 +17,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def as_shown(stored):
+def to_api_metadata(stored):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return what metadata.read_metadata would, from the result of metastore.load."""
     return {

@@ -25,8 +25,8 @@ import zlib
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     BYTES,
@@ -61,7 +61,7 @@ def backup(params, run_command, clock, check_mode):
     started = clock()
     if params["kind"] == "none":
         return _result(params, False, None, started, started)
-    params = dict(params, dest=local(params["dest"]), data_dir=params["data_dir"] and local(params["data_dir"]))
+    params = dict(params, dest=os_path(params["dest"]), data_dir=params["data_dir"] and os_path(params["data_dir"]))
     if params["verify_only"]:
         return _result(params, False, dict(verify(params, started), taken_at=None), started, clock())
     kept = read_marker(params["dest"], params["kind"])
@@ -85,7 +85,7 @@ def _result(params, changed, kept, started, ended):
     return {
         "changed": changed,
         "kind": params["kind"],
-        "path": params["dest"] and plain(params["dest"]),
+        "path": params["dest"] and path_text(params["dest"]),
         "files": len(found["files"]),
         "bytes": sum(file["bytes"] for file in found["files"].values()),
         "shards": found["shards"],
@@ -105,7 +105,7 @@ def commands(params):
     if params["kind"] == "portable":
         return [common + ["-portable"] + rest]
     databases = params["databases"] if params["kind"] == "legacy" else []
-    return [common + rest] + [common + ["-database", local(name)] + rest for name in databases]
+    return [common + rest] + [common + ["-database", os_path(name)] + rest for name in databases]
 
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY):
@@ -115,7 +115,7 @@ def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY):
     if result.rc == 0:
         return result
     reason = "timed out after {0} seconds".format(timeout) if result.rc == 124 else "exit code {0}".format(result.rc)
-    raise FleetError("{0} failed ({1}): {2}".format(plain(" ".join(argv)), reason, said(result)), expected, remedy)
+    raise FleetError("{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result)), expected, remedy)
 
 
 def refuse_foreign(dest):
@@ -123,7 +123,7 @@ def refuse_foreign(dest):
     names = os.listdir(dest) if os.path.isdir(dest) else []
     if names and UNFINISHED not in names:
         raise FleetError(
-            "{0} is not empty, and holds no backup of this module".format(plain(dest)),
+            "{0} is not empty, and holds no backup of this module".format(path_text(dest)),
             "a dedicated directory for this backup",
             "set dest to a new directory, or use verify_only to check an existing backup",
         )
@@ -168,7 +168,7 @@ def read_marker(dest, kind):
     if found != kind:
         raise broken(dest, "it holds a backup of the kind {0}".format(found))
     for name, known in files:
-        file = os.path.join(dest, local(name))
+        file = os.path.join(dest, os_path(name))
         if digest(file) != known:
             raise broken(file, "it has changed since the backup was verified")
     return content
@@ -189,7 +189,7 @@ def digest(path):
 def broken(path, what):
     # type: (str, str) -> FleetError
     return FleetError(
-        "{0} is not a valid backup: {1}".format(plain(path), what),
+        "{0} is not a valid backup: {1}".format(path_text(path), what),
         "a complete and readable backup",
         "take and verify a new backup in another directory",
     )
@@ -211,7 +211,7 @@ def verify(params, now):
     check_known(dest, metastore, expected, params["databases"])
     absent = check_complete(dest, set(archives), expected, params["data_dir"]) if kind != "metadata" else []
     return {
-        "files": {plain(name): digest(os.path.join(dest, name)) for name in names},
+        "files": {path_text(name): digest(os.path.join(dest, name)) for name in names},
         "shards": len(archives),
         "absent": absent,
         "empty": sorted(shard[2] for shard, members in archives.items() if not members),
@@ -258,7 +258,7 @@ def check_complete(dest, found, expected, data_dir):
         raise FleetError("There is no directory {0}".format(data_dir), "the server's data directory", "correct data_dir")
     absent = sorted(expected - found)
     for database, policy, number in absent:
-        if not data_dir or os.path.exists(os.path.join(data_dir, local(database), local(policy), str(number))):
+        if not data_dir or os.path.exists(os.path.join(data_dir, os_path(database), os_path(policy), str(number))):
             raise broken(dest, "shard {0} of {1!r}, policy {2!r} is missing".format(number, database, policy))
     return sorted(shard[2] for shard in absent)
 
@@ -276,7 +276,7 @@ def read_plain(dest, names, with_shards):
         if found:
             path = os.path.join(dest, name)
             members, _size = read_tar(path, open)
-            archives[shard_of(path, plain(found.group(1)), int(found.group(2)), members)] = len(members)
+            archives[shard_of(path, path_text(found.group(1)), int(found.group(2)), members)] = len(members)
     return metastore, archives
 
 
@@ -300,11 +300,11 @@ def read_portable(dest, names):
 
 def _portable(dest, manifest):
     # type: (str, Dict[str, Any]) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
-    metastore = unpack_meta(os.path.join(dest, local(manifest["meta"]["fileName"])), manifest["meta"]["size"])
+    metastore = unpack_meta(os.path.join(dest, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
     archives = {}
     for entry in manifest["files"] or []:
         shard = (entry["database"], entry["policy"], entry["shardID"])
-        archives[shard] = read_archive(os.path.join(dest, local(entry["fileName"])), entry["size"])
+        archives[shard] = read_archive(os.path.join(dest, os_path(entry["fileName"])), entry["size"])
     return metastore, archives
 
 
@@ -335,7 +335,7 @@ def unpack_meta(path, size):
         raise broken(path, str(error))
     if len(metastore) != 1 or len(metastore[0]) != size:
         raise broken(path, "it does not hold {0} bytes of metadata, as the manifest says".format(size))
-    return parse_metastore(metastore[0], plain(path))
+    return parse_metastore(metastore[0], path_text(path))
 
 
 def read_archive(path, size):

@@ -16,8 +16,13 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, local, move_aside, plain
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
+    list_dir,
+    move_aside,
+    os_path,
+    path_text,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
     COMPACTS_SINCE,
     SERIES,
@@ -48,8 +53,8 @@ class Reindex(object):
 
     def __init__(self, params, old, new, run_command):
         # type: (Dict[str, Any], Tuple[int, ...], Tuple[int, ...], Callable[..., Any]) -> None
-        self.data = local(params["data_dir"])
-        self.wal = local(params["wal_dir"])
+        self.data = os_path(params["data_dir"])
+        self.wal = os_path(params["wal_dir"])
         self.configured = params["index_version"]
         self.old = old
         self.new = new
@@ -62,9 +67,9 @@ class Reindex(object):
         for database in _directories(self.data):
             result = self._database(database)
             if result:
-                results.setdefault(result, []).append(plain(os.path.basename(database)))
+                results.setdefault(result, []).append(path_text(os.path.basename(database)))
         for result, names in sorted(results.items()):
-            note("{0}: {1}; the replaced files are in {2}.dbfleet-aside".format(", ".join(names), result, plain(self.data).rstrip("/")))
+            note("{0}: {1}; the replaced files are in {2}.dbfleet-aside".format(", ".join(names), result, path_text(self.data).rstrip("/")))
         return bool(results)
 
     def _database(self, database):
@@ -110,11 +115,11 @@ class Reindex(object):
     def _empty_index(self, shard):
         # type: (str) -> None
         """The field index goes first: next to it, an empty index would hide the shard's data. The directory stays, as it sets the type."""
-        for name in listed(shard):
+        for name in list_dir(shard):
             if name.startswith("fields.idx"):
                 move_aside(os.path.join(shard, name), self.data)
         index = os.path.join(shard, INDEX)
-        for name in listed(index):
+        for name in list_dir(index):
             move_aside(os.path.join(index, name), self.data)
         if not os.path.isdir(index):
             os.mkdir(index)
@@ -129,17 +134,17 @@ class Reindex(object):
         result = self.run_command(["influx_inspect", "inmem2tsi", "-datadir", shard, "-waldir", wal if os.path.isdir(wal) else shard])
         files.remove_entry(os.path.join(shard, ".index"))
         _own_index(shard)
-        return said(result) if result.rc != 0 or not os.path.isdir(os.path.join(shard, INDEX)) else ""
+        return failure_text(result) if result.rc != 0 or not os.path.isdir(os.path.join(shard, INDEX)) else ""
 
 
 def _own_index(shard):
     # type: (str) -> None
-    files.own_again(dict(files.ownership(shard), path=os.path.join(shard, INDEX), below=True))
+    files.restore_owner(dict(files.ownership(shard), path=os.path.join(shard, INDEX), below=True))
 
 
 def _directories(parent):
     # type: (str) -> List[str]
-    return [path for path in (os.path.join(parent, name) for name in listed(parent)) if os.path.isdir(path)]
+    return [path for path in (os.path.join(parent, name) for name in list_dir(parent)) if os.path.isdir(path)]
 
 
 def _shards(database):

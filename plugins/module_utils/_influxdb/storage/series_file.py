@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import listed, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, status
 
 SERIES = "_series"
 """The series file of a database, from 1.5: sparse, rebuilt from the shards if it is missing, and in no backup."""
@@ -30,9 +30,9 @@ def is_compacted(database):
     (tsdb/series_segment.go). 1.8 maps the full size regardless, and gets SIGBUS if a segment ends on a page boundary.
     """
     top = os.path.join(database, SERIES)
-    partitions = [os.path.join(top, name) for name in listed(top)] if os.path.isdir(top) else []
+    partitions = [os.path.join(top, name) for name in list_dir(top)] if os.path.isdir(top) else []
     for partition in filter(os.path.isdir, partitions):
-        for name in filter(SEGMENT.match, listed(partition)):
+        for name in filter(SEGMENT.match, list_dir(partition)):
             found = status(os.path.join(partition, name), True)
             if found and found.st_size < 1 << min(22 + int(name, 16), 28):
                 return True

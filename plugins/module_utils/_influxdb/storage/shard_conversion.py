@@ -22,15 +22,15 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     free_space,
-    listed,
-    local,
+    list_dir,
     move_aside,
-    plain,
+    os_path,
+    path_text,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_folder, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import file_format
 
@@ -62,8 +62,8 @@ class Conversion(object):
 
     def __init__(self, params, run_command):
         # type: (Dict[str, Any], Callable[..., Any]) -> None
-        self.data = os.path.realpath(local(params["data_dir"]))
-        self.wal = os.path.realpath(local(params["wal_dir"]))
+        self.data = os.path.realpath(os_path(params["data_dir"]))
+        self.wal = os.path.realpath(os_path(params["wal_dir"]))
         self.program = params["program"]
         self.kept = self.data + KEPT
         self._note = os.path.join(self.kept, "converted.json")
@@ -118,7 +118,7 @@ class Conversion(object):
     def _proved(self):
         # type: () -> Dict[str, Any]
         found = read_json(self._note).get("shards", {})  # type: Dict[str, Any]
-        return {local(place): content for place, content in found.items()}
+        return {os_path(place): content for place, content in found.items()}
 
     def _is_in_use(self, place):
         # type: (str) -> bool
@@ -130,7 +130,7 @@ class Conversion(object):
         """Return the names, sizes and times of a tsm1 shard's files, including its WAL."""
         stored = [path for path in files_below(self._path(place)) if path.endswith(STORED)]
         logged = [path for path in files_below(os.path.join(self.wal, place)) if os.path.getsize(path)]
-        return sorted([plain(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in stored + logged)
+        return sorted([path_text(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in stored + logged)
 
     # Conversion
 
@@ -142,7 +142,7 @@ class Conversion(object):
             return
         if self.running() and not self.is_unproved():
             raise FleetError(
-                "influx_tsm is running on {0}: process {1}".format(plain(self.data), self.running()[0]),
+                "influx_tsm is running on {0}: process {1}".format(path_text(self.data), self.running()[0]),
                 "no other conversion",
                 "wait for it or stop it; the next run handles its leftovers",
             )
@@ -154,7 +154,7 @@ class Conversion(object):
             free = free_space(folder)["free"]
             if free < needed + SPARE:
                 raise FleetError(
-                    "{0} has {1} MiB free".format(plain(folder), free >> 20),
+                    "{0} has {1} MiB free".format(path_text(folder), free >> 20),
                     "{0} MiB for the converted shards, beside the original files".format((needed + SPARE) >> 20),
                     "free disk space there",
                 )
@@ -203,11 +203,11 @@ class Conversion(object):
             folder, shard = self._path(place), self._path(place)[: -len(TEMPORARY)]
             if os.path.lexists(shard):
                 moved = move_aside(folder, self.data)
-                notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(plain(folder), moved))
+                notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(path_text(folder), moved))
             else:
                 copy_owner(folder, os.stat(os.path.dirname(folder)))
                 os.rename(folder, shard)
-                notes.append("the interrupted conversion of {0} was finished".format(plain(shard)))
+                notes.append("the interrupted conversion of {0} was finished".format(path_text(shard)))
         return notes
 
     def _refuse_unflushed(self, due):
@@ -218,7 +218,7 @@ class Conversion(object):
         if unflushed:
             raise FleetError(
                 "Points of {0} of the shards are only in the WAL, including {1}".format(
-                    len(unflushed), plain(unflushed[0])
+                    len(unflushed), path_text(unflushed[0])
                 ),
                 "an empty WAL, because influx_tsm does not read it",
                 "stop the writes, restart the old version to flush the WAL, and run again",
@@ -235,19 +235,19 @@ class Conversion(object):
             self._prove(place, was)
         shards = dict(self._proved())
         shards.update((place, self._content(place)) for place in due)
-        write_json(self._note, {"shards": {plain(place): content for place, content in shards.items()}}, durable=True)
-        return dict(told, shards=[plain(place) for place in due], bytes=sum(was.st_size for was in before))
+        write_json(self._note, {"shards": {path_text(place): content for place, content in shards.items()}}, durable=True)
+        return dict(told, shards=[path_text(place) for place in due], bytes=sum(was.st_size for was in before))
 
     def _keep(self, place):
         # type: (str) -> None
         kept = os.path.join(self.kept, place)
-        make_folder(self.kept)
-        make_folder(os.path.dirname(kept))
+        make_dir(self.kept)
+        make_dir(os.path.dirname(kept))
         if os.path.lexists(kept):
             raise FleetError(
-                "{0} already exists from an earlier conversion".format(plain(kept)),
+                "{0} already exists from an earlier conversion".format(path_text(kept)),
                 "one conversion of a shard",
-                "move it away, if {0} is the file to convert".format(plain(self._path(place))),
+                "move it away, if {0} is the file to convert".format(path_text(self._path(place))),
             )
         link(self._path(place), kept)
 
@@ -255,10 +255,10 @@ class Conversion(object):
         # type: (str, os.stat_result) -> None
         path, kept = self._path(place), os.stat(os.path.join(self.kept, place))
         if not os.path.isdir(path) or os.path.lexists(path + TEMPORARY):
-            raise FleetError("{0} was not converted".format(plain(path)), "a directory in place of the file")
+            raise FleetError("{0} was not converted".format(path_text(path)), "a directory in place of the file")
         if (kept.st_size, int(kept.st_mtime)) != (was.st_size, int(was.st_mtime)):
             raise FleetError(
-                "The original file of {0} was changed by its conversion".format(plain(path)),
+                "The original file of {0} was changed by its conversion".format(path_text(path)),
                 "that influx_tsm only reads it",
             )
         copy_owner(path, was)
@@ -280,7 +280,7 @@ class Conversion(object):
         if not kept:
             tools.remove_entry(self.kept)
         elif left != proved:
-            write_json(self._note, {"shards": {plain(place): content for place, content in left.items()}}, durable=True)
+            write_json(self._note, {"shards": {path_text(place): content for place, content in left.items()}}, durable=True)
         return [] if only_unproved else sorted(left)
 
     def _kill_orphans(self):
@@ -302,10 +302,10 @@ class Conversion(object):
             tools.remove_entry(path + TEMPORARY)
             if os.path.lexists(path):
                 os.rename(path, path + TEMPORARY)
-            make_folder(os.path.dirname(path))
+            make_dir(os.path.dirname(path))
             link(kept, path)
         tools.remove_entry(path + TEMPORARY)
-        tools.sync_folder(os.path.dirname(path))
+        tools.sync_path(os.path.dirname(path))
         os.unlink(kept)
 
 
@@ -337,13 +337,13 @@ def rehearse(params, run_command, sleep):
         points = convert_all(work.program, scratch, len(tried), run_command)["points"] if tried else 0
     finally:
         tools.remove_entry(params["scratch"])
-    return {"shards": sorted(plain(place) for place in tried.values()), "points": points, "bytes": size}
+    return {"shards": sorted(path_text(place) for place in tried.values()), "points": points, "bytes": size}
 
 
 def copy_at_rest(path, target, sleep):
     # type: (str, str, Callable[[float], None]) -> bool
     """Copy a file that the server may be writing to. Return False if it changed during every attempt."""
-    make_folder(os.path.dirname(target))
+    make_dir(os.path.dirname(target))
     for attempt in range(5):
         if attempt:
             sleep(0.5)
@@ -366,7 +366,7 @@ def convert_all(program, data, number, run_command):
     result = run_command([program, "-nobackup", data], data="y\n")
     if result.rc:
         raise FleetError(
-            "{0} failed (exit code {1}): {2}".format(program, result.rc, said(result)),
+            "{0} failed (exit code {1}): {2}".format(program, result.rc, failure_text(result)),
             "{0} converted shards".format(number),
             REMEDY,
         )
@@ -394,13 +394,13 @@ def places(data):
         os.path.join(database, policy, name)
         for database in _folders(data)
         for policy in _folders(os.path.join(data, database))
-        for name in listed(os.path.join(data, database, policy))
+        for name in list_dir(os.path.join(data, database, policy))
     ]
 
 
 def _folders(path):
     # type: (str) -> List[str]
-    return [name for name in listed(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
+    return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def _is_shard_file(path):

@@ -23,9 +23,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     free_space,
-    listed,
-    local,
-    plain,
+    list_dir,
+    os_path,
+    path_text,
     status,
     unreadable,
 )
@@ -37,7 +37,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-FOLDERS = {
+DIRECTORY_OPTIONS = {
     "meta_dir": {"type": "path", "default": "/var/lib/influxdb/meta"},
     "data_dir": {"type": "path", "default": "/var/lib/influxdb/data"},
     "wal_dir": {"type": "path", "default": "/var/lib/influxdb/wal"},
@@ -67,7 +67,7 @@ It skips linked databases and policies in the data directory, but not in the WAL
 def survey(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_shard_info."""
-    folders = {part: local(params[part + "_dir"]) for part in ("meta", "data", "wal")}
+    folders = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
     expected = owner_ids(params["user"], params["group"])
     trees = {part: Tree(folders[part], expected, FOLLOWED.get(part, ())) for part in folders}
     shards, others = find_shards(trees["data"], trees["wal"])
@@ -77,16 +77,16 @@ def survey(params):
         "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
         "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
         "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
-        "compacted": [plain(name) for name in listed(folders["data"]) if is_compacted(os.path.join(folders["data"], name))],
+        "compacted": [path_text(name) for name in list_dir(folders["data"]) if is_compacted(os.path.join(folders["data"], name))],
         "others": others,
         "metastore": metastore(trees["meta"].path),
-        "misread": [plain(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
+        "misread": [path_text(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
         "elsewhere": elsewhere(params["process"], [trees["data"], trees["wal"]]) if params["process"] else [],
         "data_bytes": trees["data"].bytes,
         "wal_bytes": trees["wal"].bytes,
         "meta_bytes": trees["meta"].bytes,
         "owners": {part: tree.owner() for part, tree in trees.items()},
-        "disk": {params[name]: free_space(local(params[name])) for name in params if name.endswith("_dir")},
+        "disk": {params[name]: free_space(os_path(params[name])) for name in params if name.endswith("_dir")},
     }
 
 
@@ -111,7 +111,7 @@ def elsewhere(pid, trees, proc="/proc"):
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_folder in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
     known = {os.path.dirname(path) for path in open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
-    return sorted(plain(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
+    return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
 
 
 def open_files(pid, proc="/proc"):
@@ -123,7 +123,7 @@ def open_files(pid, proc="/proc"):
         # type: () -> str
         links = [os.path.join(folder, "fd", name) for name in os.listdir(os.path.join(folder, "fd"))]
         mapped = [line.split(None, 5)[5:] for line in procfs.read(os.path.join(folder, "maps")).splitlines()]
-        return "\n".join([os.readlink(link) for link in links if os.path.islink(link)] + [local(path[0]) for path in mapped if path])
+        return "\n".join([os.readlink(link) for link in links if os.path.islink(link)] + [os_path(path[0]) for path in mapped if path])
 
     names = set(procfs.as_owner(folder, read).splitlines())
     return [name[: -len(procfs.DELETED)] if name.endswith(procfs.DELETED) else name for name in names]
@@ -166,7 +166,7 @@ class Tree(object):
 
     def _walk(self, folder, parts):
         # type: (str, Tuple[str, ...]) -> None
-        for name in listed(folder):
+        for name in list_dir(folder):
             path, below = os.path.join(folder, name), parts + (name,)
             found = status(path, len(below) in self._followed)
             if found is None:
@@ -206,13 +206,13 @@ class Tree(object):
         # type: () -> Dict[str, Any]
         found = self._status
         return {
-            "path": plain(self.path),
+            "path": path_text(self.path),
             "exists": found is not None,
             "user": procfs.user_name(found.st_uid) if found else None,
             "group": procfs.group_name(found.st_gid) if found else None,
             "mode": "{0:04o}".format(stat.S_IMODE(found.st_mode)) if found else None,
             "foreign": None if self._expected == (None, None) else self._foreign_count,
-            "first_foreign": plain(self._foreign[0]) if self._foreign else None,
+            "first_foreign": path_text(self._foreign[0]) if self._foreign else None,
         }
 
 
@@ -223,15 +223,15 @@ def find_shards(data, wal):
     for top, is_folder in data.tops:
         database, policy, name = top.split(os.sep)
         if not name.isdigit():
-            others.append(plain(os.path.join(data.path, top)))
+            others.append(path_text(os.path.join(data.path, top)))
             continue
         kind, index = shard_format(data, wal, top, is_folder)
         shards.append(
             {
-                "database": plain(database),
-                "policy": plain(policy),
+                "database": path_text(database),
+                "policy": path_text(policy),
                 "id": int(name),
-                "path": plain(os.path.join(data.path, top)),
+                "path": path_text(os.path.join(data.path, top)),
                 "format": kind,
                 "index": index,
                 "bytes": data.sizes[top],

@@ -51,7 +51,7 @@ class ArchiveManager(object):
         targets = installation.binaries(self._binary, self._run)
         was_intact = not os.path.exists(self._marker)
         write_json(self._marker, {"archive": path}, durable=True)
-        files.sync_folder(os.path.dirname(self._marker))
+        files.sync_path(os.path.dirname(self._marker))
         try:
             prepared = self._prepare(path, targets)
         except (FleetError, EnvironmentError):
@@ -61,7 +61,7 @@ class ArchiveManager(object):
             raise
         for target in prepared:
             os.rename(target + files.NEW, target)
-            files.sync_folder(os.path.dirname(target))
+            files.sync_path(os.path.dirname(target))
         os.unlink(self._marker)
 
     def _prepare(self, path, targets):
@@ -119,4 +119,4 @@ def _copy_attributes(old, new):
     for name in set(names) - {"security.ima", "security.evm"}:  # these describe the old content
         if name not in os.listxattr(new) or os.getxattr(new, name) != os.getxattr(old, name):
             os.setxattr(new, name, os.getxattr(old, name))
-    files.sync_folder(new)
+    files.sync_path(new)

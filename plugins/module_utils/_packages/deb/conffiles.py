@@ -23,7 +23,7 @@ import time
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, sync_folder
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, sync_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import (
     Conffile,
     Conffiles,
@@ -233,4 +233,4 @@ def _replace(path, content):
         stream.flush()
         os.fsync(stream.fileno())
     os.rename(path + NEW, path)
-    sync_folder(os.path.dirname(path))
+    sync_path(os.path.dirname(path))

@@ -15,7 +15,7 @@ import re
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.compression import is_readable
 
 try:
@@ -64,7 +64,7 @@ def unmet(package, without, run):
             os.remove(directory + ".deb")
     problems = problems_in(answer.out + answer.err, package["name"])
     if answer.rc != 0 and not problems:
-        problems = [{"relation": "", "found": said(answer)}]
+        problems = [{"relation": "", "found": failure_text(answer)}]
     return [one for one in problems if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))]
 
 
@@ -122,4 +122,4 @@ def _owner(name, files, run):
     """needed: why dpkg would not remove it, "" where it would."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
     removal = run(["dpkg"] + ONLY_ASK + ["--remove", name])
-    return {"name": name, "version": version, "files": files, "needed": said(removal) if removal.rc else ""}
+    return {"name": name, "version": version, "files": files, "needed": failure_text(removal) if removal.rc else ""}

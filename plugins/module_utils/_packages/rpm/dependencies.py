@@ -13,7 +13,7 @@ import re
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 
 try:
@@ -57,7 +57,7 @@ def unmet(package, run):
     text = answer.out + answer.err
     found = [one for one in map(problem, text.splitlines()) if one]
     if answer.rc != 0 and not found:
-        found = [{"relation": "", "found": said(answer)}]
+        found = [{"relation": "", "found": failure_text(answer)}]
     return [one for one in found if not _is_met(one["relation"].rpartition(" ")[2], package, run)]
 
 

@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
@@ -61,7 +61,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
 
 
 def _named(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
-    return [finding(id_, severity, f"{message}: {some(list(names))}", remedy)] if names else []
+    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy)] if names else []
 
 
 def _unreachable(name: str, info: Facts, moved: bool) -> Finding:
@@ -99,7 +99,7 @@ def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
     ):
         remedy = "check cloudant_to_new_cluster_databases, and that the user is a server administrator"
         yield finding(
-            "databases-none", "error", f"No database of the old cluster matches {some(batch['patterns'])}", remedy
+            "databases-none", "error", f"No database of the old cluster matches {name_list(batch['patterns'])}", remedy
         )
     if REPLICATOR not in new["databases"]:
         remedy = 'finish its setup: POST /_cluster_setup with {"action": "finish_cluster"}'
@@ -191,7 +191,7 @@ def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
     active = {*batch["pending"], *(name for name in batch["databases"] if not entries[name].get("finished"))}
     authentication = (old["settings"] or {}).get("chttpd_auth/authentication_db", USERS)
     locked_out = [
-        f"{plural(one['users'], 'user')} such as {some(one['first'])} ({reason})"
+        f"{plural(one['users'], 'user')} such as {name_list(one['first'])} ({reason})"
         for one in old["hash_formats"]
         if authentication in active and (reason := rejection(one, _version(new), new["settings"] or {}))
     ]

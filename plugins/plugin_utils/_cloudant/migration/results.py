@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import MASK, FleetError, some
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import MASK, FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED, select
@@ -53,7 +53,7 @@ def copied(batch: Facts, jobs: Facts, views: Facts) -> str:
     """Describe a copy phase. views is the new cluster's result of couchdb_views."""
     failed = [f"{name}/{design}" for name, one in sorted(views["databases"].items()) for design in one["failures"]]
     text = f"{plural(len(batch['databases']), 'database')} copied, {len(changed(jobs))} with changes"
-    return f"{text}; views that could not be built: {some(failed)}" if failed else text
+    return f"{text}; views that could not be built: {name_list(failed)}" if failed else text
 
 
 def assess(batch: Facts, result: Facts, accept: Any) -> dict[str, Any]:
@@ -138,7 +138,7 @@ def _record(
     before, after = (sum(entry["counts"][side] for entry in entries.values()) for side in (0, 1))
     differences = [text for id_, text in blocking + accepted if id_ != ACCEPT_PARTIAL]
     skipped = [text for id_, text in blocking + accepted if id_ == ACCEPT_PARTIAL]
-    notes = [f"not in this batch and not migrated yet: {some(batch['remaining'])}"] if batch["remaining"] else []
+    notes = [f"not in this batch and not migrated yet: {name_list(batch['remaining'])}"] if batch["remaining"] else []
     notes += [
         f"{name}: deleted in the old cluster; the migration does not delete its copy" for name in batch["deleted"]
     ]

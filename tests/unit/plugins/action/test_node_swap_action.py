@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, driven
+from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, playbook_alive
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
@@ -161,7 +161,7 @@ def test_a_worker_knows_whether_its_parent_lives() -> None:
     seen, tell = fork.Pipe(duplex=False)
 
     def worker() -> None:
-        while driven():
+        while playbook_alive():
             time.sleep(0.01)
         tell.send("orphan")
 
@@ -171,7 +171,7 @@ def test_a_worker_knows_whether_its_parent_lives() -> None:
         tell.send("parent")
         time.sleep(5)
 
-    assert driven()
+    assert playbook_alive()
     parent = fork.Process(target=ansible_playbook)
     parent.start()
     assert seen.poll(3) and seen.recv() == "parent"

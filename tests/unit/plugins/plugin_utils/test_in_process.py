@@ -23,7 +23,7 @@ Answer = dict[str, Any]
 ASKING = sorted(
     path.stem
     for path in Path(actions.__path__[0]).glob("*.py")
-    if any(base in path.read_text("utf-8") for base in ("AskingAction", "TellingAction"))
+    if any(base in path.read_text("utf-8") for base in ("ApiAction", "ProgressAction"))
 )
 
 
@@ -100,11 +100,11 @@ def test_only_what_would_run_beside_it_is_run_in_the_process(
     changes: Answer, interpreter: str | None, system: str, possible: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(_in_process.platform, "system", lambda: system)
-    assert _in_process.is_possible(action(**changes), python(interpreter)) is possible
+    assert _in_process.can_run_in_process(action(**changes), python(interpreter)) is possible
 
 
 def test_what_is_to_run_elsewhere_is_left_to_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
-    class Asking(_in_process.AskingAction):
+    class Asking(_in_process.ApiAction):
         module = module(lambda params, check: {"asked": "here"})
 
         def __init__(self, transport: str) -> None:
@@ -134,11 +134,11 @@ def test_what_takes_long_shows_how_far_it_is_and_ends_with_the_run(monkeypatch: 
             tell(progress)
         monkeypatch.setattr(_in_process, "QUIET", 60)
         tell(of_all)
-        monkeypatch.setattr(_in_process, "driven", lambda: False)
+        monkeypatch.setattr(_in_process, "playbook_alive", lambda: False)
         tell(of_all)
         return {}
 
-    plugin: Any = _in_process.TellingAction.__new__(_in_process.TellingAction)
+    plugin: Any = _in_process.ProgressAction.__new__(_in_process.ProgressAction)
     plugin.__dict__.update(vars(action()), what="work", words=lambda progress: f"{progress['rows']} rows")
     plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, answer=work)
     monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))

@@ -67,25 +67,25 @@ SHEET = """\
 def test_a_value_goes_beside_its_sample_and_nothing_else_moves(
     section: str, key: str, value: str, before: str, after: str
 ) -> None:
-    sheet = toml.Sheet(SHEET)
+    sheet = toml.TomlEditor(SHEET)
     sheet.put(section, key, value)
     assert str(sheet) == SHEET.replace(before, after)
 
 
 def test_a_long_value_is_replaced_as_a_whole() -> None:
-    sheet = toml.Sheet('[a]\n  list = [\n    "x", # one\n  ]\n  end = 1\n')
+    sheet = toml.TomlEditor('[a]\n  list = [\n    "x", # one\n  ]\n  end = 1\n')
     sheet.put("a", "list", '["y"]')
     assert str(sheet) == '[a]\n  list = ["y"]\n  end = 1\n'
 
 
 def test_a_section_with_values_under_a_commented_header_is_not_torn_apart() -> None:
-    sheet = toml.Sheet("[a]\nx = 1\n# [b]\ny = 2\n")
+    sheet = toml.TomlEditor("[a]\nx = 1\n# [b]\ny = 2\n")
     sheet.put("b", "z", "3")
     assert str(sheet) == "[a]\nx = 1\n# [b]\ny = 2\n\n[b]\n  z = 3\n"
 
 
 def test_the_first_value_of_an_empty_text() -> None:
-    sheet = toml.Sheet("")
+    sheet = toml.TomlEditor("")
     sheet.put("", "a", "1")
     assert str(sheet) == "a = 1\n"
 
@@ -109,7 +109,7 @@ def test_the_first_value_of_an_empty_text() -> None:
     ],
 )
 def test_entries_replace_the_sample(text: str, entries: list[dict[str, str]], expected: str) -> None:
-    sheet = toml.Sheet(text)
+    sheet = toml.TomlEditor(text)
     sheet.replace_array("many", entries)
     assert str(sheet) == expected
 

@@ -11,7 +11,11 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import LONGEST, complaint, said
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import (
+    LONGEST,
+    error_line,
+    failure_text,
+)
 
 PREPARED = """(Reading database ... 11804 files and directories currently installed.)
 Preparing to unpack .../influxdb_1.8.10-1_amd64.deb ...
@@ -100,7 +104,7 @@ dpkg: error processing archive influxdb_1.8.10-1_amd64.deb (--install):
 
 @pytest.mark.parametrize("text,expected", DPKG)
 def test_dpkg(text, expected):
-    assert complaint((text + IN_THE_END).splitlines()) == expected
+    assert error_line((text + IN_THE_END).splitlines()) == expected
 
 
 def test_a_lock_of_dpkg():
@@ -108,7 +112,7 @@ def test_a_lock_of_dpkg():
 Note: removing the lock file is always wrong, can damage the locked area
 and the entire system. See <https://wiki.debian.org/Teams/Dpkg/FAQ#db-lock>.
 """
-    assert complaint(text.splitlines()) == "dpkg frontend lock was locked by another process with pid 1838"
+    assert error_line(text.splitlines()) == "dpkg frontend lock was locked by another process with pid 1838"
 
 
 BUSY = "run: open server: listen: listen tcp 127.0.0.1:8088: bind: address already in use"
@@ -145,7 +149,7 @@ KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unkn
     ],
 )
 def test_the_line_that_says_why(lines, expected):
-    assert complaint(lines) == expected
+    assert error_line(lines) == expected
 
 
 @pytest.mark.parametrize(
@@ -164,4 +168,4 @@ def test_the_line_that_says_why(lines, expected):
     ],
 )
 def test_what_is_quoted_of_a_program_that_ended(out, err, expected):
-    assert said(Result(1, out, err)) == expected
+    assert failure_text(Result(1, out, err)) == expected

@@ -151,7 +151,7 @@ def test_a_start_that_came_near_its_limit_is_given_more_for_good(tmpdir, kind, a
     shown = Result(0, "Type={0}\nTimeoutStartUSec={1}\n".format(kind, allowed), "")
     programs = Programs({"systemctl show -p Type -p TimeoutStartUSec influxdb": shown})
     patient = Systemd("influxdb", programs.launch, programs.finish, programs.run, str(tmpdir))
-    patient.be_patient(600)
+    patient.extend_start_timeout(600)
     assert "=600" in tmpdir.join("run/systemd/system/influxdb.service.d/dbfleet-start.conf").read()
     path = patient.reset_start_timeout(took)
     assert tmpdir.join("run/systemd/system/influxdb.service.d").listdir() == []

@@ -167,7 +167,7 @@ def test_upgrade_and_rollback_touch_only_the_binaries_of_this_node(tmpdir, host)
 def test_an_interrupted_installation_is_resumed_or_rolled_back(tmpdir, host, monkeypatch, step, resume):
     old, new, remaining = host.stage_rollback(), pack(tmpdir), [None] * step
     with monkeypatch.context() as patch, pytest.raises(IndexError):
-        patch.setattr(files, "sync_folder", lambda _path: remaining.pop())
+        patch.setattr(files, "sync_path", lambda _path: remaining.pop())
         host.manager.install(new)
     assert host.manager.installed("") in ((OLD, False), (NEW, False))
     host.manager.install(new if resume else old["path"])

@@ -157,7 +157,7 @@ class Host(object):
     def files(self):
         return self.service_files
 
-    def be_patient(self, _seconds):
+    def extend_start_timeout(self, _seconds):
         self.patient = True
 
     def reset_start_timeout(self, took):

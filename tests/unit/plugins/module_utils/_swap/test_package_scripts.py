@@ -14,7 +14,7 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import complaint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, Sysv
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import downtime as outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
@@ -82,7 +82,7 @@ def test_only_a_fresh_pid_file_without_a_process_is_a_crash(tmpdir, pid, written
 
 def test_the_signal_is_found_in_the_journal():
     service = Systemd("influxdb", None, None, lambda argv: Result(0, CRASH, ""))
-    assert complaint(service.last_lines(0)) == "fatal error: fault [signal SIGBUS: bus error]"
+    assert error_line(service.last_lines(0)) == "fatal error: fault [signal SIGBUS: bus error]"
 
 
 @pytest.mark.parametrize("logged,expected", [(CRASH, "fatal error: fault [signal SIGBUS: bus error]"), ("run: no port", "run: no port")])
@@ -93,4 +93,4 @@ def test_the_log_of_an_init_script_is_read_from_this_start_on(tmpdir, logged, ex
     service = Sysv("influxdb", lambda argv: log.write(logged, "a"), None)
     service.files = lambda: [str(script)]
     service.start()
-    assert complaint(service.last_lines(0)) == expected
+    assert error_line(service.last_lines(0)) == expected

@@ -17,7 +17,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import backup as influxdb_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
@@ -333,7 +333,7 @@ def test_a_legacy_backup_takes_the_metastore_and_each_database(old_params, legac
     assert [argv[6:-1] for argv in program.ran] == [
         ["-host", "127.0.0.1:8088"],
         ["-database", "metrics", "-host", "127.0.0.1:8088"],
-        ["-database", local(ODD), "-host", "127.0.0.1:8088"],
+        ["-database", os_path(ODD), "-host", "127.0.0.1:8088"],
     ]
     assert (result["files"], result["shards"], result["empty"], result["verified"]) == (5, 4, [14], True)
     assert run(old_params, never)["changed"] is False

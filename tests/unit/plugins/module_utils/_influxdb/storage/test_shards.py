@@ -19,7 +19,7 @@ import pytest
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import local
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import shards as influxdb_shards
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
@@ -251,8 +251,8 @@ def test_a_link_to_a_disk_that_is_not_there_is_an_error(new, tmp_path):
 
 
 def test_files_that_go_away_meanwhile_are_passed_over(new, monkeypatch):
-    names = influxdb_shards.listed
-    monkeypatch.setattr(influxdb_shards, "listed", lambda folder: names(folder) + ["gone.tmp"])
+    names = influxdb_shards.list_dir
+    monkeypatch.setattr(influxdb_shards, "list_dir", lambda folder: names(folder) + ["gone.tmp"])
     assert len(survey(new)["shards"]) == 4
 
 
@@ -306,7 +306,7 @@ class TestElsewhere(object):
 
     def test_names_that_are_not_ascii(self, tmp_path):
         make(tmp_path, u"data/d\xe9/keep/1/000000001-000000001.tsm", b"x")
-        path = local(u"{0}/data/d\xe9/keep/1/000000001-000000001.tsm".format(tmp_path))
+        path = os_path(u"{0}/data/d\xe9/keep/1/000000001-000000001.tsm".format(tmp_path))
         with io.open(path, "rb") as stream:
             mapped = mmap.mmap(stream.fileno(), 0, access=mmap.ACCESS_READ)
             assert self.seen(tmp_path) == []
