@@ -1,5 +1,0 @@
-# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
----
-minor_changes:
-  - tests - ``make real`` runs upgrades and rollbacks in containers, with your own vendor packages.
