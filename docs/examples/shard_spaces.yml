@@ -14,7 +14,8 @@
         database: "{{ databases }}"
         name: "{{ item.name }}"
         regex: "{{ item.regex }}"
-        shard_duration: "{{ item.shard_duration }}"
+        # 0.8 silently omits shards if a query spans spaces with different durations.
+        shard_duration: 30d
       loop:
-        - {name: short_term, regex: "/.*/", shard_duration: 7d}
-        - {name: long_term, regex: "/^[A-Z].*/", shard_duration: 30d}
+        - {name: short_term, regex: "/.*/"}
+        - {name: long_term, regex: "/^[A-Z].*/"}

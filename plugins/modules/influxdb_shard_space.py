@@ -96,7 +96,7 @@ EXAMPLES = r"""
     regex: "{{ item.regex }}"
     shard_duration: "{{ item.shard_duration }}"
   loop:
-    - {name: short_term, regex: "/.*/", shard_duration: 7d}
+    - {name: short_term, regex: "/.*/", shard_duration: 30d}
     - {name: long_term, regex: "/^[A-Z].*/", shard_duration: 30d}
   loop_control:
     label: "{{ item.name }}"
