@@ -38,7 +38,7 @@ _value:
 
 FUNCTIONS = {
     "_deprecated": ("differences",),
-    "_influxdb_enterprise.moving": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
+    "_influxdb_enterprise.inventory": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
     "_influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
 }
 

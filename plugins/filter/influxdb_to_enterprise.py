@@ -38,13 +38,12 @@ _value:
 
 FUNCTIONS = {
     "_deprecated": ("compared_with",),
-    "_influxdb_enterprise.moving": (
+    "_influxdb_enterprise.inventory": ("addresses", "hosts_of"),
+    "_influxdb_to_enterprise.checks": ("against_the_move",),
+    "_influxdb_to_enterprise.migration": (
         "added",
-        "addresses",
-        "against_the_move",
         "comparison_failure",
         "databases",
-        "hosts_of",
         "missing_writers",
         "moving",
         "sent",
@@ -52,7 +51,7 @@ FUNCTIONS = {
         "with_metadata",
         "writers",
     ),
-    "_influxdb_join.checks": (
+    "_influxdb_to_enterprise.join_checks": (
         "cluster_findings",
         "data_findings",
         "host_findings",
@@ -61,8 +60,8 @@ FUNCTIONS = {
         "resume_findings",
         "rollback_findings",
     ),
-    "_influxdb_join.config": ("config_facts", "node_config"),
-    "_influxdb_join.facts": (
+    "_influxdb_to_enterprise.join_config": ("config_facts", "node_config"),
+    "_influxdb_to_enterprise.join_facts": (
         "free_space",
         "is_member",
         "join_changes",

@@ -109,6 +109,14 @@ class Systemd(object):
         """Return whether the unit is enabled, or None for other states such as static."""
         return {"enabled": True, "disabled": False}.get(self._run(["systemctl", "is-enabled", self.name]).out.strip())
 
+    def unmask(self):
+        # type: () -> None
+        self._run(["systemctl", "unmask", self.name])
+
+    def enable(self):
+        # type: () -> None
+        self._run(["systemctl", "enable", self.name])
+
     def disable(self):
         # type: () -> None
         self._run(["systemctl", "disable", self.name])

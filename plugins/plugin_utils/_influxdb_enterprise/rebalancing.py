@@ -12,7 +12,10 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.moving import data_nodes, members_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.inventory import (
+    data_nodes,
+    members_of,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import amount, size
 

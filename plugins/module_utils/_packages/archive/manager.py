@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffile
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,10 +45,10 @@ class ArchiveManager(object):
         found = record if record.get("sha256") == files.digest_of(path) else tar_file.describe(path)
         return Fields(found["name"], found["version"])
 
-    def install(self, path):
-        # type: (str) -> None
-        """Write all new binaries beside the old ones, test the server binary, then rename them into place."""
-        targets = installation.binaries(self._binary, self._run)
+    def install(self, path, targets=None):
+        # type: (str, Optional[Dict[str, str]]) -> None
+        """Write all new binaries beside the old ones (targets, by name), test the server binary, then rename them into place."""
+        targets = targets or installation.binaries(self._binary, self._run)
         was_intact = not os.path.exists(self._marker)
         write_json(self._marker, {"archive": path}, durable=True)
         files.sync_path(os.path.dirname(self._marker))
@@ -69,7 +69,7 @@ class ArchiveManager(object):
         _discard(targets)
         names = tar_file.extract(path, {name: target + files.NEW for name, target in targets.items()})
         for name in names:
-            _copy_attributes(targets[name], targets[name] + files.NEW)
+            copy_attributes(targets[name], targets[name] + files.NEW)
         server, expected = os.path.basename(self._binary), self.fields(path).version
         found = installation.version(targets[server] + files.NEW, self._run)
         if found != expected:
@@ -106,7 +106,7 @@ def _discard(targets):
         files.discard_new(target)
 
 
-def _copy_attributes(old, new):
+def copy_attributes(old, new):
     # type: (str, str) -> None
     """Copy owner, mode and extended attributes (capabilities, ACL, SELinux label), and flush the file."""
     info = os.stat(old)

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import moving, rebalancing
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory, rebalancing
 
 CLUSTER = {
     "members": [
@@ -54,7 +54,7 @@ def room(**disk: Any) -> dict[str, int]:
 
 def test_the_meta_nodes_are_those_that_answered() -> None:
     assert rebalancing.meta_nodes(CLUSTER) == [{"host": "10.0.0.1", "port": 8091}]
-    assert moving.speaks_https(CLUSTER)
+    assert inventory.speaks_https(CLUSTER)
 
 
 def test_a_tenth_of_the_free_space_is_left() -> None:

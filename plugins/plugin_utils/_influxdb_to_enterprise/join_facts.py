@@ -11,8 +11,9 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.record import JOINED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import moving
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.rebalancing import FILLED, endpoints
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
 
 Facts = Mapping[str, Any]
@@ -76,14 +77,14 @@ def _probe(http: Facts, version: str, timeout: int) -> dict[str, Any]:
 def join_endpoints(cluster: Facts, hosts: Sequence[str], hostvars: Facts, host: str, config: Facts) -> list[Facts]:
     """Return the option data_nodes of the cluster modules, with the joining host last."""
     others = [one for one in endpoints(cluster, hosts, hostvars) if one["address"] != config["address"]]
-    own = {"address": config["address"], "port": config["http"]["port"], **moving.addresses([host], hostvars)[0]}
+    own = {"address": config["address"], "port": config["http"]["port"], **inventory.addresses([host], hostvars)[0]}
     return [*others, own]
 
 
 def with_data_nodes(move: Facts, nodes: Sequence[Facts], replication: int) -> dict[str, Any]:
     """Return the migration into the enlarged cluster."""
     data_nodes = [{"host": one["host"], "port": one["port"]} for one in nodes]
-    return {**move, "data_nodes": data_nodes, "copies": moving.replication_factor(replication, len(nodes))}
+    return {**move, "data_nodes": data_nodes, "copies": migration.replication_factor(replication, len(nodes))}
 
 
 def is_member(cluster: Facts, address: str) -> bool:
@@ -105,7 +106,7 @@ def peers(results: Sequence[Facts]) -> dict[str, dict[str, Any]]:
 
 def free_space(found: Facts, cluster: Facts, hostvars: Facts, host: str, address: str) -> dict[str, int]:
     """Return the option room of influxdb_cluster_rebalance from peers(); {} unless it is known for every data node."""
-    hosts = {**moving.members_of(cluster, list(found), hostvars), address: host}
+    hosts = {**inventory.members_of(cluster, list(found), hostvars), address: host}
     members = [member["address"] for member in cluster["members"] if member["kind"] == "data"]
     free = {one: found.get(hosts.get(one, ""), {}).get("free") for one in members}
     return {} if None in free.values() else {one: int(size * FILLED) for one, size in free.items()}

@@ -13,9 +13,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import nam
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import moving
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import refused
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_join.facts import is_member
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.join_facts import is_member
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
@@ -104,7 +105,7 @@ def cluster_findings(cluster: Facts, config: Facts, data_node: Facts, addition: 
     if addition.get("reason") not in (None, "node-not-empty"):
         found.append(refused("cluster-unchecked", addition))
     remedy = "set the cluster's value in influxdb_to_enterprise_config"
-    if config["http"]["https"] != moving.speaks_https(cluster):
+    if config["http"]["https"] != inventory.speaks_https(cluster):
         found.append(finding("join-config", "error", "[http] https-enabled differs from the cluster's", remedy))
     if config["auth"] != data_node["auth_enabled"]:
         effect = "require a login" if config["auth"] else "serve all of the cluster's data without a login"
@@ -119,7 +120,7 @@ def data_findings(move: Facts, metadata: Facts, replication: int, writers: Seque
     if writers:
         message = f"Clients still write to the server: {name_list(list(writers))}"
         found.append(finding("clients-writing", "blocker", message, "stop them, or accept that their writes fail"))
-    left = {one["name"] for one in metadata["databases"]} - {INTERNAL, *moving.databases(move)}
+    left = {one["name"] for one in metadata["databases"]} - {INTERNAL, *migration.databases(move)}
     if left:
         message = f"These databases are not selected and would no longer be served: {name_list(sorted(left))}"
         found.append(finding("databases-left", "blocker", message, "add them to influxdb_to_enterprise_databases"))

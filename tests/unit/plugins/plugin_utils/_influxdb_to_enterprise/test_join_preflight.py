@@ -9,7 +9,11 @@ import base64
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import settings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_join import checks, config, facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import (
+    join_checks,
+    join_config,
+    join_facts,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import parse
 
 OSS = """\
@@ -33,7 +37,7 @@ OPTIONS = {
     "shared_secret": "hidden too",
     "config": {"http": {"max-row-limit": 5}},
 }
-CONFIG = config.config_facts(FILE, NODE, OPTIONS)
+CONFIG = join_config.config_facts(FILE, NODE, OPTIONS)
 HOST = {
     "obstacles": [],
     "missing_files": [],
@@ -54,7 +58,7 @@ def ids(findings):
 
 
 def test_the_configuration_is_kept_and_completed():
-    text = config.node_config(FILE, NODE, OPTIONS)
+    text = join_config.node_config(FILE, NODE, OPTIONS)
     found = parse(text, "")
     assert "# fast disk" in text
     assert (found["hostname"], found["bind-address"], CONFIG["address"]) == ("old", ":9088", "old:9088")
@@ -78,7 +82,7 @@ def test_the_configuration_is_kept_and_completed():
     ],
 )
 def test_unusable_settings(options, environment, error):
-    assert error in config.config_facts(FILE, NODE | {"environment": environment}, OPTIONS | options)["error"]
+    assert error in join_config.config_facts(FILE, NODE | {"environment": environment}, OPTIONS | options)["error"]
 
 
 @pytest.mark.parametrize(
@@ -95,8 +99,8 @@ def test_unusable_settings(options, environment, error):
     ],
 )
 def test_host_findings(host, output, expected):
-    peers = facts.peers([{"item": "d1", "stdout": output}])
-    assert ids(checks.host_findings(HOST | host, CONFIG, ["d1"], peers)) == expected
+    peers = join_facts.peers([{"item": "d1", "stdout": output}])
+    assert ids(join_checks.host_findings(HOST | host, CONFIG, ["d1"], peers)) == expected
 
 
 @pytest.mark.parametrize(
@@ -111,19 +115,20 @@ def test_host_findings(host, output, expected):
 )
 def test_cluster_findings(changes, reason, expected):
     assert (
-        ids(checks.cluster_findings(CLUSTER, CONFIG | changes, {"auth_enabled": True}, {"reason": reason})) == expected
+        ids(join_checks.cluster_findings(CLUSTER, CONFIG | changes, {"auth_enabled": True}, {"reason": reason}))
+        == expected
     )
 
 
 def test_data_findings():
-    found = checks.data_findings({"metadata": {"databases": []}}, {"databases": [{"name": "a"}]}, 1, ["10.0.0.7"])
+    found = join_checks.data_findings({"metadata": {"databases": []}}, {"databases": [{"name": "a"}]}, 1, ["10.0.0.7"])
     assert ids(found) == ["clients-writing", "databases-left", "single-replica"]
 
 
 def test_rollback_findings():
     single = CLUSTER | {"shards": [{"id": 3, "database": "a", "owners": [{"address": "old:9088"}]}]}
-    found = [ids(checks.rollback_findings(JOIN, cluster)) for cluster in (CLUSTER, single, {"msg": "down"})]
+    found = [ids(join_checks.rollback_findings(JOIN, cluster)) for cluster in (CLUSTER, single, {"msg": "down"})]
     assert found == [["writes-since-join"], ["last-copy"], ["cluster-unchecked"]]
-    assert checks.rollback_findings(JOIN | {"phase": "replacing"}, {"msg": "down"}) == []
-    assert ids(checks.rollback_findings(JOIN | {"damaged": ["/d"]}, CLUSTER)) == ["rollback-removed"]
-    assert ids(checks.resume_findings([], JOIN | {"phase": "restoring"}, {}, 0)) == ["join-unfinished"]
+    assert join_checks.rollback_findings(JOIN | {"phase": "replacing"}, {"msg": "down"}) == []
+    assert ids(join_checks.rollback_findings(JOIN | {"damaged": ["/d"]}, CLUSTER)) == ["rollback-removed"]
+    assert ids(join_checks.resume_findings([], JOIN | {"phase": "restoring"}, {}, 0)) == ["join-unfinished"]

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The preflight findings that the methods copy and join share."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import databases
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+
+def against_the_move(
+    move: Facts, cluster: Facts, trial: Facts, users: Facts | None = None, down: Sequence[str] = ()
+) -> list[Finding]:
+    """Return the preflight findings that both methods share.
+
+    cluster is the result of influxdb_cluster_info, trial that of influxdb_metadata and users that of influxdb_cluster_users in
+    check mode, each failed or not. down lists the members that may be down.
+    """
+    if move["error"]:
+        return [refused("api-unreachable", {"msg": move["error"]})]
+    if "problems" not in cluster:
+        return [refused("cluster-unchecked", cluster)]
+    found = of_cluster(cluster, _not_meta_nodes(cluster).union(down))
+    if not move["data_nodes"]:
+        return [finding("cluster-empty", "error", "The cluster has no data node", "add one first")]
+    if not move["release"]:
+        versions = some(sorted(cluster["versions"])) or "none"
+        message = f"The cluster members do not run one version: {versions}"
+        found.append(finding("cluster-mixed", "error", message, "finish the cluster's upgrade first"))
+    if "made" not in trial:
+        return [*found, refused("cluster-unchecked", trial)]
+    return [*found, *_database_findings(move, trial), *_user_findings(trial, users or {}), *_warnings(move, trial)]
+
+
+def _database_findings(move: Facts, trial: Facts) -> list[Finding]:
+    names = databases(move)
+    if not names:
+        return [finding("databases-none", "error", "No database is selected", "see influxdb_to_enterprise_databases")]
+    others = [name for name in names if name in trial["databases"] and name not in move["note"].get("made", ())]
+    if not others:
+        return []
+    message = f"These databases already exist in the cluster: {some(others)}"
+    remedy = "drop them there, or accept that the data is merged"
+    return [finding("database-exists", "blocker", message, remedy)]
+
+
+def _user_findings(trial: Facts, users: Facts) -> list[Finding]:
+    missing = [name for name in trial["without_password"] if name not in users.get("created", ())]
+    if not missing:
+        return []
+    why = str(users.get("msg") or "the cluster does not accept them").partition(". Expected:")[0]
+    message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {why}"
+    remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
+    return [finding("password-missing", "blocker", message, remedy)]
+
+
+def _warnings(move: Facts, trial: Facts) -> list[Finding]:
+    """Return the findings about dropped databases and subscriptions, and differing metadata."""
+    found = []
+    dropped = sorted(set(move["note"].get("made", ())).intersection(trial["databases"]) - set(databases(move)))
+    if dropped:
+        message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
+        found.append(finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted"))
+    subscriptions = [one["name"] for database in move["metadata"]["databases"] for one in database["subscriptions"]]
+    if subscriptions:
+        message = f"Subscriptions are not copied: {some(subscriptions)}"
+        remedy = "create them in the cluster after the migration"
+        found.append(finding("subscriptions", "warning", message, remedy))
+    if trial["different"]:
+        message = f"The cluster's metadata will differ: {some(trial['different'])}"
+        found.append(finding("metadata-differs", "warning", message, "change it manually if needed"))
+    return found
+
+
+def _not_meta_nodes(cluster: Facts) -> set[str]:
+    """Return the data nodes that were queried as meta nodes: the inventory does not distinguish them."""
+    meta = {member["address"] for member in cluster["members"] if member["kind"] != DATA}
+    reached = sum(node["reached"] for node in cluster["meta_nodes"])
+    unreached = {f"{node['host']}:{node['port']}" for node in cluster["meta_nodes"] if not node["reached"]}
+    return unreached if reached == len(meta) else set()
