@@ -27,6 +27,6 @@ class ActionModule(ActionBase):
 
 
 def driver() -> int:
-    """Return the process that forked this worker: ansible-playbook, which drives the run."""
+    """Return the PID of ansible-playbook, which forked this worker."""
     parent = multiprocessing.parent_process()
     return os.getpid() if parent is None else parent.pid or os.getppid()

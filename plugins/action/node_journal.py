@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shows what happens to a node as one line, keeps the timeline of its phases, and writes the journal on the node."""
+"""Displays a node's progress, maintains its timeline, and writes its journal."""
 
 from __future__ import annotations
 
@@ -48,10 +48,10 @@ def former(known: Mapping[str, Any], run_id: str) -> list[dict[str, Any]]:
 
 
 def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) -> tuple[list[dict[str, Any]], float]:
-    """Return timeline after the event in args, and the seconds that the phase took.
+    """Return the timeline after the event in args, and the phase's duration in seconds.
 
-    A start opens a phase; an end closes the last open one of that name. No time is before an earlier one, even where the
-    clock of the controller is set back. A note is no phase.
+    A start opens a phase, an end closes the last open one of that name, and a note does neither. Times never decrease, even if the
+    controller's clock is set back.
     """
     if args["state"] == "note":
         return timeline, 0.0
@@ -68,6 +68,6 @@ def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) ->
 
 
 def line(host: str, args: dict[str, Any], took: float) -> str:
-    """Return what people see: host, phase, state, time taken, detail."""
+    """Format host, phase, state, duration and detail as one line."""
     shown = f"{took:.1f} s" if took >= 0.05 else ""
     return f"{host:<16}  {args['phase']:<10}  {args['state']:<7}  {shown:>8}  {args['detail']}".rstrip()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Says which process drives this run, and judges whether the run that holds a node's lock is alive."""
+"""Identifies this run's process, and decides whether another run's lock is stale."""
 
 from __future__ import annotations
 
@@ -48,9 +48,9 @@ class ActionModule(ActionBase):
 
 
 def judge(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callable[[int], str | None]) -> None:
-    """Return where the holder of lock is dead, or may be pushed aside; raise FleetError where it has to be left alone.
+    """Raise FleetError unless the lock is stale or may be broken.
 
-    start(pid) returns when a process of this controller started, or None where there is none.
+    start(pid) returns the start time of a process on this controller, or None if it does not exist.
     """
     theirs, ours = lock.get("controller") or {}, args["controller"]
     expected = "no other run on this node"
@@ -73,7 +73,7 @@ def judge(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callabl
 
 
 def identity() -> dict[str, Any]:
-    """Return the process that drives this run: ansible-playbook itself, which forks a worker for every task."""
+    """Identify the ansible-playbook process, which forks a worker for every task."""
     parent = multiprocessing.parent_process()
     pid = int(parent.pid) if parent and parent.pid else os.getpid()
     return {
@@ -86,7 +86,7 @@ def identity() -> dict[str, Any]:
 
 
 def start_of(pid: int, proc: Path = PROC) -> str | None:
-    """Return when a process started, in a form that only serves to compare; None where it is dead or a zombie."""
+    """Return a process's start time as an opaque value, or None if it is dead or a zombie."""
     if not (proc / "self").exists():
         shown = subprocess.run(["ps", "-o", "lstart=", "-p", str(pid)], capture_output=True, text=True, check=False)
         return shown.stdout.strip() or None
@@ -98,7 +98,7 @@ def start_of(pid: int, proc: Path = PROC) -> str | None:
 
 
 def user() -> str:
-    """Return who runs this; the number where it has no name, as in many containers."""
+    """Return the current user's name, or the uid if it has none, as in many containers."""
     try:
         return getpass.getuser()
     except (KeyError, OSError):
@@ -106,7 +106,7 @@ def user() -> str:
 
 
 def _boot() -> str:
-    """Return what differs after every start of this machine, or an empty text on a system that does not tell."""
+    """Return the boot id, or "" if the system has none."""
     try:
         return (PROC / "sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
     except OSError:
@@ -114,7 +114,7 @@ def _boot() -> str:
 
 
 def _namespace() -> str:
-    """Return the process namespace: the same number is another process inside and outside of a container."""
+    """Return the PID namespace, because a PID means different processes inside and outside a container."""
     try:
         return os.readlink(PROC / "self/ns/pid")
     except OSError:

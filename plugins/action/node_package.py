@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies a package of the controller to the node, unless it is there and verified already."""
+"""Copies a package from the controller to the node, unless it is already staged."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible.plugins.action import ActionBase
 Answer = dict[str, Any]
 
 NOWHERE = "no-rollback-package"
-"""The module's reason where no source has the package."""
+"""The module's reason if no source has the package."""
 
 
 class ActionModule(ActionBase):
@@ -28,7 +28,7 @@ class ActionModule(ActionBase):
         src = self._task.args.get("src")
         if not src:
             return {**result, **self._ask({}, task_vars)}
-        # The node's shell answers at once, and the module takes half a second.
+        # A shell command returns at once, whereas the module takes half a second.
         answer = self._ask({"sources": ["file"]}, task_vars) if self._has_packages() else {"reason": NOWHERE}
         return {**result, **(self._bring(str(src), task_vars) if answer.get("reason") == NOWHERE else answer)}
 
@@ -45,7 +45,7 @@ class ActionModule(ActionBase):
         return answer
 
     def _bring(self, src: str, task_vars: dict[str, Any] | None) -> Answer:
-        """Copy the file into the directory that Ansible makes for a task, and removes, and let the module take it from there."""
+        """Upload the file to the task's temporary directory, and stage it from there."""
         shell = self._connection._shell
         if shell.tmpdir is None:
             self._make_tmp_path()

@@ -71,7 +71,7 @@ class ActionModule(FollowingAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
         result: Answer = super().run(tmp, task_vars)
         arguments = dict(self._task.args)
-        if self._task.check_mode:  # there is no swap to report of
+        if self._task.check_mode:  # no swap ran
             result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
             return result
         arguments.setdefault("run", uuid.uuid4().hex)
@@ -134,7 +134,7 @@ class Follower(Reconnecting):
             self._show(answer.get("step", ""))
             if self.clock() >= deadline:
                 return self._late(answer)
-            # A response long before its time means that a process was killed on the node; do not race with the killer.
+            # An early response means that a process was killed on the node; do not race with whatever killed it.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
 
     def _show(self, step: str) -> None:

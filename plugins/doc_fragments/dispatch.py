@@ -15,7 +15,7 @@ options:
     type: raw
     required: true
   function:
-    description: Name of the function. What follows it are the function's other arguments.
+    description: Name of the function. Any further arguments are passed to it.
     type: str
     required: true
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of every module that speaks to InfluxDB 0.7 or 0.8."""
+"""Options of the modules for InfluxDB 0.7 and 0.8."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ options:
   ca_path:
     description:
       - PEM file with the certificate authorities to trust, on the host on which the module runs.
-      - Without it, those that this host trusts.
+      - Defaults to the host's CA bundle.
     type: path
   username:
     description: A cluster administrator. Users of a database have no access.

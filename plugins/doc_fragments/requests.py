@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is the same in every module whose questions go through the library requests."""
+"""TLS options of the modules that use the requests library."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ options:
   ca_path:
     description:
       - PEM file with the certificate authorities to trust, on the host on which the module runs.
-      - Without it, those that the Python library C(requests) trusts.
+      - Defaults to the CA bundle of the Python library C(requests).
     type: path
 notes:
   - On the controller, the module connects through the node's SSH connection if it cannot connect directly.

@@ -9,15 +9,15 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: http_watch
-short_description: Measure for how long a URL does not answer while other tasks change what is behind it
+short_description: Measure the downtime of a URL while other tasks run
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Begins to ask a URL again and again, in a process of its own, and goes on while later tasks run. Ends that, and returns what was seen.
+  - Polls a URL from a background process while later tasks run, and returns the outages when it is stopped.
   - Each request is made on a new connection. Proxies are never used, and TLS is verified.
-  - The process ends by itself when ansible-playbook does, and after O(limit).
-  - Made for the controller (C(delegate_to)), from where it sees what clients see.
+  - The process exits with ansible-playbook, or after O(limit).
+  - Delegate it to the controller to measure the downtime that clients see.
 attributes:
   check_mode:
     support: none
@@ -28,14 +28,14 @@ attributes:
 options:
   state:
     description:
-      - V(started) begins a watch.
-      - V(stopped) ends it, and returns what it saw.
+      - V(started) starts polling.
+      - V(stopped) stops polling and returns the measurements.
     type: str
     choices: [started, stopped]
     required: true
   path:
     description:
-      - The file for what is seen, another one for each watch. Its folder is made where it is missing.
+      - The file for the measurements. Each watch needs its own. A missing directory is created.
       - It is removed with O(state=stopped).
     type: path
     required: true
@@ -43,24 +43,24 @@ options:
     description: The URL. Required with O(state=started).
     type: str
   ca_path:
-    description: File with the authorities to trust, for https. Those of the system when it is missing.
+    description: PEM file with the CA certificates for HTTPS. Defaults to the system's.
     type: path
   interval:
     description: Seconds from one request to the next.
     type: float
     default: 0.1
   timeout:
-    description: Seconds for an answer. One that comes later, or has another status than 2xx, is a failure.
+    description: Request timeout in seconds. A timeout, or a status other than 2xx, counts as a failure.
     type: float
     default: 1.0
   limit:
-    description: Seconds after which the watch ends by itself.
+    description: Maximum duration of the watch in seconds.
     type: float
     default: 7200
   driver:
     description:
-      - The number of the process with which the watch ends.
-      - The controller part of this module sets it to that of ansible-playbook.
+      - The watch stops when the process with this ID exits.
+      - The action plugin sets it to the process ID of ansible-playbook.
     type: int
 """
 
@@ -77,7 +77,7 @@ EXAMPLES = r"""
     name: keepalived
     state: stopped
 
-- name: Ask for how long nobody answered
+- name: Stop polling and get the downtime
   dbfleet.upgrade.http_watch:
     state: stopped
     path: /tmp/watch/lb1.json
@@ -87,44 +87,44 @@ EXAMPLES = r"""
 
 RETURN = r"""
 finished:
-  description: Whether the watch went on to the end. It did not where its process was killed; then the numbers are from before.
+  description: Whether the watch ran until it was stopped. If its process was killed, the measurements are incomplete.
   returned: with O(state=stopped)
   type: bool
   sample: true
 requests:
-  description: Requests that were made.
+  description: Number of requests.
   returned: with O(state=stopped)
   type: int
   sample: 412
 failures:
-  description: Those that failed.
+  description: Number of failed requests.
   returned: with O(state=stopped)
   type: int
   sample: 5
 slowest:
-  description: Seconds that the slowest answer took, of those that came in time.
+  description: Duration of the slowest successful request, in seconds.
   returned: with O(state=stopped)
   type: float
   sample: 0.03
 away:
-  description: Seconds in all for which the URL did not answer.
+  description: Total downtime in seconds.
   returned: with O(state=stopped)
   type: float
   sample: 0.62
 outages:
-  description: The times in which it did not answer.
+  description: The periods of downtime.
   returned: with O(state=stopped)
   type: list
   elements: dict
   contains:
     started:
-      description: When the first request was made that failed, in seconds since 1970.
+      description: Unix time of the first failed request.
       type: float
     seconds:
-      description: From then to the first answer. Null where there was none before the end.
+      description: Seconds until the next successful request. Null if the URL was still down at the end.
       type: float
     error:
-      description: Why the first one failed.
+      description: The error of the first failed request.
       type: str
 """
 

@@ -105,7 +105,7 @@ kind:
   returned: success
   type: str
 path:
-  description: Its directory.
+  description: The backup directory.
   returned: success
   type: str
 files:
@@ -117,7 +117,7 @@ bytes:
   returned: success
   type: int
 shards:
-  description: Number of shards whose data it has, those of C(_internal) included.
+  description: Number of backed-up shards, including those of C(_internal).
   returned: success
   type: int
 absent:
@@ -131,7 +131,7 @@ empty:
   type: list
   elements: int
 taken_at:
-  description: When it was taken, in seconds since 1970; null if that is not known. A backup of an earlier run lacks what was written since.
+  description: Unix time of the backup, or null if unknown. A backup from an earlier run lacks later writes.
   returned: success
   type: int
 verified:

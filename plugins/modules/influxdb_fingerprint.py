@@ -14,14 +14,14 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Records databases, retention policies, continuous queries, subscriptions, users and grants, and counts the values of each field of
-    each measurement in each shard group. With O(baseline), counts exactly the same again and says what is missing.
+  - Records databases, retention policies, continuous queries, subscriptions, users and grants, and counts the values of each field in
+    each measurement and shard group. With O(baseline), repeats the same counts and reports what is missing.
   - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
   - RV(not_compared) lists whatever could not be compared. The comparison is complete only if that list is empty.
   - Shard groups that their retention policy has removed in the meantime are left out of the comparison and counted in RV(expired_buckets).
-  - The module does not fail if it finds differences; it returns them, and the play decides.
-  - Works with versions from 0.10 to 1.x, so that a fingerprint of one can be compared with that of another. Only reads.
+  - Differences are returned and do not fail the task.
+  - Supports 0.10 to 1.x. Fingerprints of different versions are comparable.
   - Passwords, the numeric type of equal numbers, and the C(_internal) database are not compared.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
@@ -37,9 +37,9 @@ options:
       - V(metadata) compares databases, policies, continuous queries, subscriptions, users and grants. Additions are allowed.
       - V(series) compares these and the number of series of each measurement. A measurement may lose as many series as its expired
         shard groups held. If the baseline is more than a day older than such an expiry, the shortfall is listed in RV(not_compared).
-      - V(points) compares metadata and the number of values of each field of each measurement in each shard group. It reads every block of
-        the data once. It implies V(series), as a lost series is lost values.
-      - 0.11 to 0.13 name no fields of a database whose default policy holds no data. Its shard groups are then not counted, and
+      - V(points) compares metadata and the number of values of each field in each measurement and shard group. It reads all data once,
+        and also detects lost series.
+      - 0.11 to 0.13 list no fields for a database whose default policy is empty. Its shard groups are then not counted, and
         RV(not_compared) lists the database.
       - With O(baseline), its level is used.
     type: str
@@ -57,10 +57,10 @@ options:
     default: false
   row_budget:
     description:
-      - The most counts (V(points)) or series (V(series)) to record; V(0) is unlimited.
-        There is one count for each field of a measurement in a shard group.
+      - Maximum number of counts (V(points)) or series (V(series)) to record; V(0) is unlimited. There is one count for each field of a
+        measurement in a shard group.
       - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
-      - With O(baseline), what it holds is counted again.
+      - Ignored with O(baseline), whose counts are all repeated.
     type: int
     default: 0
   until:
@@ -79,8 +79,8 @@ options:
     elements: str
   compare_metadata:
     description:
-      - Whether databases, retention policies, users and the like have to be equal, too. Set it to V(false) to compare a cluster with a
-        server whose data it took over.
+      - Whether to compare databases, retention policies, users and other metadata. Set it to V(false) to compare a cluster with the
+        server that its data was migrated from.
     type: bool
     default: true
   samples:
@@ -94,7 +94,7 @@ options:
     type: int
     default: 20
 notes:
-  - Counting holds up the server as any large query does.
+  - Counting loads the server like any large query.
   - A query that exceeds C(max-select-series), C(max-select-point) or C(query-timeout) is split by series, then by time.
 """
 
@@ -169,15 +169,15 @@ fingerprint:
       elements: dict
     totals:
       description:
-        - Numbers of databases, policies, users, continuous_queries and subscriptions. What the level does not count is not in it.
-        - V(points) adds measurements, values (the sum of all counts), buckets (shard groups that there are) and covered (those counted).
-        - V(series) adds measurements, series, buckets (databases that there are) and covered (those counted).
+        - Numbers of databases, policies, users, continuous_queries and subscriptions.
+        - V(points) adds measurements, values (the sum of all counts), buckets (all shard groups) and covered (those counted).
+        - V(series) adds measurements, series, buckets (all databases) and covered (those counted).
       type: dict
     digest:
-      description: SHA-256 of all but samples, taken_at and totals. Equal digests are equal data; different ones may be so only by new data.
+      description: SHA-256 of everything except samples, taken_at and totals. New data also changes it.
       type: str
 differences:
-  description: What is missing or different, a sentence each, the first O(max_differences).
+  description: One message for each difference, up to O(max_differences).
   returned: success
   type: list
   elements: str
@@ -190,7 +190,7 @@ difference_count:
   returned: success
   type: int
 additions:
-  description: Databases, policies, users, privileges and the like that are new. They are not differences.
+  description: Databases, policies, users, privileges and other objects that are new since the baseline. They are not differences.
   returned: success
   type: list
   elements: str

@@ -16,14 +16,13 @@ author:
 description:
   - Records databases, users, cluster administrators and continuous queries, and counts each column's values by time bucket. With
     O(baseline), reports what is missing.
-  - Meant to be taken from 0.7 before the upgrade, and compared on 0.8 after the migration, which keeps points, their times and their
-    sequence numbers.
+  - Take it on 0.7 before the upgrade, and compare it on 0.8 after the migration, which preserves points, times and sequence numbers.
   - Fewer values are a loss, more are not, so clients may keep writing. With O(values), changed values are differences too.
   - A query cannot tell a client's delete or overwrite from damage. Both are reported as differences.
   - RV(not_compared) lists whatever could not be compared. The comparison is complete only if that list is empty.
-  - Values that are null are not counted, as the server cannot count rows. A lost row is a lost value of each column that it had.
+  - Null values are not counted. The server cannot count rows, so a lost row appears as one lost value in each of its columns.
   - Unmigrated data is reported as a loss. Any other query error fails the module.
-  - The module does not fail where it finds differences; it returns them, and the play decides.
+  - Differences are returned and do not fail the task.
   - Passwords, the numeric type of equal numbers, and the permissions of users are not compared.
   - Use M(dbfleet.upgrade.influxdb_fingerprint) for 0.10 and later.
 extends_documentation_fragment:
@@ -62,10 +61,9 @@ options:
     default: false
   row_budget:
     description:
-      - The most counts to record; V(0) is unlimited.
-        There is one count for each column of a series in a bucket.
+      - Maximum number of counts to record; V(0) is unlimited. There is one count for each column of a series in a bucket.
       - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
-      - With O(baseline), what it holds is counted again.
+      - Ignored with O(baseline), whose counts are all repeated.
     type: int
     default: 0
   until:
@@ -77,7 +75,7 @@ options:
     default: ""
   since:
     description:
-      - Count only times from this one on, RFC3339. Empty for no limit; times before 1970 are counted then, too.
+      - Count only points from this time on (RFC3339). If empty, all earlier times are counted, even those before 1970.
       - Set it to the time of the upgrade to count the writes that a rollback would lose.
       - With O(baseline), its time is used.
     type: str
@@ -154,13 +152,13 @@ fingerprint:
       type: str
     metadata:
       description:
-        - The keys databases and cluster_admins have names, sorted.
-        - The keys users and continuous_queries have, by database, names and texts, sorted.
+        - C(databases) and C(cluster_admins) are sorted lists of names.
+        - C(users) and C(continuous_queries) are sorted lists of names and query texts, by database.
       type: dict
     rows:
       description:
-        - Number of rows per database and series. Where columns are null in some rows, it may be too low, because it is the largest number
-          of values of a column, for each bucket.
+        - Number of rows per database and series. This is a lower bound if rows have null columns, because it uses the highest column
+          count of each bucket.
         - Empty with the level V(metadata).
       type: dict
       sample: {metrics: {cpu: 26000}}
@@ -171,20 +169,19 @@ fingerprint:
     totals:
       description:
         - Numbers of databases, cluster_admins, users and continuous_queries.
-        - V(points) adds series, rows, values (the sum of all counts), buckets (those that there are, each database's by itself) and
-          covered (those counted).
+        - V(points) adds series, rows, values (the sum of all counts), buckets (summed over all databases) and covered (those counted).
       type: dict
     digest:
       description: SHA-256 of the content. New data also changes it.
       type: str
     content:
       description:
-        - All that is compared, as compressed JSON in hexadecimal.
+        - The compared data, as compressed JSON in hexadecimal.
       type: str
 differences:
   description:
-    - What is missing, a sentence each, the first O(max_differences).
-    - One for a whole series that is gone, else one for each column and bucket that has fewer values.
+    - One message for each difference, up to O(max_differences).
+    - A missing series is reported once. Other losses are reported by column and bucket.
   returned: success
   type: list
   elements: str
@@ -231,7 +228,7 @@ expired_values:
   returned: success
   type: int
 seconds:
-  description: How long it took.
+  description: Duration in seconds.
   returned: success
   type: float
 reason:

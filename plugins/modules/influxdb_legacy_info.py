@@ -67,7 +67,7 @@ version_tuple:
   elements: int
   sample: [0, 8, 3]
 metadata:
-  description: What the cluster has in its raft log. Passwords and their hashes are not shown by the server.
+  description: The cluster's metadata. The API does not expose passwords or their hashes.
   returned: when O(gather) has V(metadata)
   type: dict
   contains:
@@ -88,18 +88,18 @@ metadata:
       type: int
     shard_spaces:
       description:
-        - The shard spaces by database, those of one database in the order in which the server evaluates them; null with 0.7.
+        - The shard spaces, sorted by database and then in evaluation order. Null on 0.7.
         - As RV(dbfleet.upgrade.influxdb_shard_space_info#module:spaces).
       type: list
       elements: dict
 shards:
-  description: The shards that the cluster knows, by number.
+  description: The cluster's shards, sorted by id.
   returned: when O(gather) has V(shards)
   type: list
   elements: dict
   contains:
     id:
-      description: Number of the shard.
+      description: Shard id.
       type: int
     database:
       description: Its database; null on 0.7, where all databases share the shards.
@@ -108,13 +108,13 @@ shards:
       description: Its shard space; with 0.7 V(short_term) or V(long_term).
       type: str
     start:
-      description: First time, in seconds since 1970.
+      description: Start time, in seconds since 1970.
       type: int
     end:
-      description: First time after it, in seconds since 1970.
+      description: End time (exclusive), in seconds since 1970.
       type: int
     servers:
-      description: Numbers of the servers that hold it.
+      description: Ids of the servers that store the shard.
       type: list
       elements: int
 storage:
@@ -126,7 +126,7 @@ storage:
       description: Whether the C(raft) directory has any content. Without it, the server has no databases.
       type: bool
     old_shards:
-      description: The shards of 0.7, by number.
+      description: The 0.7 shards, sorted by id.
       type: list
       elements: dict
       contains:
@@ -144,7 +144,7 @@ storage:
           description: Whether 0.8 marked it as migrated. See M(dbfleet.upgrade.influxdb_migrate_data) for why that is not enough.
           type: bool
     new_shards:
-      description: The shards of 0.8, by number. The server makes an empty one with the number of every old one.
+      description: The 0.8 shards, sorted by id. The server creates an empty one for each old id.
       type: list
       elements: dict
       contains:
@@ -158,7 +158,7 @@ storage:
           description: Size of all its files.
           type: int
         engine:
-          description: The engine that its file C(type) names, V(leveldb) where there is none.
+          description: The storage engine from the shard's C(type) file, or V(leveldb) without that file.
           type: str
     migrating:
       description:

@@ -122,7 +122,7 @@ users:
       description: Whether the user has a password hash.
       type: bool
     grants:
-      description: Privilege on each database, in the words of C(SHOW GRANTS).
+      description: Privilege on each database, as C(SHOW GRANTS) prints it.
       type: dict
       sample: {metrics: READ}
 max_shard_id:

@@ -35,8 +35,8 @@ options:
   pause:
     description:
       - The server's pause after every 10,000 points, as a Go duration. C(0s) disables it.
-      - The units are ns, us, ms, s, m and h. The C(u) of the vendor's page, which the server refuses, is sent as C(us).
-      - Has no effect on a migration that runs already.
+      - The units are ns, us, ms, s, m and h. The vendor's guide uses C(u), which the server rejects, so it is sent as C(us).
+      - Has no effect on a running migration.
     type: str
     default: 100ms
   start:
@@ -57,8 +57,8 @@ options:
     default: 1.0
   databases:
     description:
-      - Databases that 0.7 had, as RV(dbfleet.upgrade.influxdb_legacy_info#module:metadata.databases) showed them.
-      - If the server does not know all of them, nothing is started.
+      - The databases on 0.7, from RV(dbfleet.upgrade.influxdb_legacy_info#module:metadata.databases).
+      - The migration does not start if any of them is missing.
     type: list
     elements: str
     default: []
@@ -90,7 +90,7 @@ EXAMPLES = r"""
 RETURN = r"""
 started:
   description:
-    - Whether the migration was started; false where one ran already, null where there was nothing to do and in check mode.
+    - Whether this task started the migration. False if one was already running; null in check mode or if there was nothing to do.
     - It may also be false if the connection was lost during the first call.
   returned: success
   type: bool
@@ -105,25 +105,25 @@ progress:
       description: Number of old shards.
       type: int
     shards_done:
-      description: Number of those that are marked.
+      description: Number of shards marked as migrated.
       type: int
     bytes_total:
       description: Size of the old shards, before the migration.
       type: int
     bytes_before:
-      description: Size of those that were marked when the module began.
+      description: Size of the shards that were already marked when the module started.
       type: int
     bytes_done:
-      description: Size of those that are marked.
+      description: Size of the marked shards.
       type: int
     bytes_per_second:
       description: Average speed since the module started; 0 until a shard is done.
       type: int
     seconds_left:
-      description: At this speed; null until a shard is done.
+      description: Estimated remaining time; null until a shard is done.
       type: int
     shard:
-      description: The shard that the log named last, null when all are done.
+      description: The current shard according to the log; null when all are done.
       type: str
   sample:
     shards_total: 13

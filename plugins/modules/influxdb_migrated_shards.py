@@ -57,7 +57,7 @@ EXAMPLES = r"""
   become: true
   register: influxdb_old
 
-- name: Remove them, once the data was compared
+- name: Remove them after the data is verified
   dbfleet.upgrade.influxdb_migrated_shards:
     state: absent
   become: true
@@ -67,8 +67,8 @@ EXAMPLES = r"""
 RETURN = r"""
 shards:
   description:
-    - The shards that are marked, or were half removed before. With O(state=absent) those that are removed now.
-    - On failure with the reason V(not-removed) too.
+    - The marked shards and the leftovers of an interrupted removal. O(state=absent) removes them.
+    - Also returned with the reason V(not-removed).
   returned: success
   type: list
   elements: dict
@@ -106,7 +106,7 @@ reason:
   description:
     - V(raft-missing), C(raft) is empty; V(migrating), a migration is running; V(unmarked), there are unmigrated shards or other
       directories.
-    - V(not-migrated), the log has errors of shards that are marked, or no new shard holds data though old ones do.
+    - V(not-migrated), the log has errors for marked shards, or only the old shards contain data.
     - V(place), a directory is a symlink or a mount point.
     - V(not-removed), the removal failed. It can be run again.
     - With O(state=present), the reason for RV(refusal), or null.

@@ -62,11 +62,11 @@ EXAMPLES = r"""
   dbfleet.upgrade.influxdb_node_info:
     files: [/etc/influxdb/influxdb.conf]
   become: true
-  register: look
+  register: inspected
 
 - name: Show the result
   ansible.builtin.debug:
-    msg: "{{ look.node.package.upstream }} with {{ look.folders.shards | length }} shards"
+    msg: "{{ inspected.node.package.upstream }} with {{ inspected.folders.shards | length }} shards"
 """
 
 RETURN = r"""
@@ -110,7 +110,7 @@ def look(options, uid):
 
 def folders(options, service):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """Return what influxdb_shard_info returns, {} where it would fail."""
+    """Return the result of influxdb_shard_info, or {} if it fails."""
     asked = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
     try:
         return survey(dict(asked, user=service["user"], group=None, process=service["pid"]))

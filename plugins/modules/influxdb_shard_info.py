@@ -136,7 +136,7 @@ meta_bytes:
   returned: success
   type: int
 owners:
-  description: Who owns each of the directories V(meta), V(data) and V(wal).
+  description: Ownership of the directories V(meta), V(data) and V(wal).
   returned: success
   type: dict
   contains:
@@ -160,7 +160,7 @@ owners:
       description: How many files and directories do not belong to O(user) and O(group); null if neither is given.
       type: int
     first_foreign:
-      description: One of them, null if there is none.
+      description: The first such path, or null.
       type: str
 misread:
   description: WAL directories that a version before 1.5 created by mistaking C(DATABASE/_series) for shards, which hides real shards.

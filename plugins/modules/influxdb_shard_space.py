@@ -16,8 +16,8 @@ author:
 description:
   - A shard space sets the retention and shard duration of the series that match a regular expression.
   - The space that was created last is evaluated first. So create the least specific one (C(/.*/)) first.
-  - Create the spaces before the data of 0.7 is migrated. Points go to the space that matches at that moment; where none does, the server
-    creates a space C(default) for everything, which comes before all others.
+  - Create the spaces before you migrate the 0.7 data. Each point goes to the first matching space. If none matches, the server creates a
+    catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
@@ -48,12 +48,12 @@ options:
     required: true
   regex:
     description:
-      - Regular expression of Go (RE2), written as C(/text/), C(/text/i) or C(text). It is searched for anywhere in the name of a series.
+      - A Go (RE2) regular expression, written as C(/text/), C(/text/i) or C(text). It matches anywhere in a series name.
       - Needed for a new space.
     type: str
   retention_policy:
     description:
-      - How long data is kept, C(inf) for ever. A number with one of the units u, ms, s, m, h, d, w and y (365 days).
+      - The retention period, as C(inf) or a number with one of the units u, ms, s, m, h, d, w and y (365 days).
       - Older data that is migrated into the space is removed some minutes later.
       - V(inf) for a new space if not given.
     type: str
@@ -143,7 +143,7 @@ spaces:
 reason:
   description:
     - V(regex), V(duration), V(replication-factor), V(split) or V(name), a value that the server would misread or refuse.
-    - V(database), there is no such database; V(exists), somebody else created the space meanwhile.
+    - V(database), the database does not exist; V(exists), another client created the space concurrently.
     - V(data), a space to be removed holds shards; their number is returned as C(shards).
     - V(no-effect), the server accepted the change but does not show it.
     - V(release), this version cannot create or update shard spaces; V(credentials), V(tls), V(unreachable) or V(server).

@@ -31,7 +31,7 @@ options:
     type: str
   data_age:
     description:
-      - How old the oldest data is that has to stay, such as V(3y). A number with one of the units u, ms, s, m, h, d, w and y.
+      - Age of the oldest data that must be retained, such as V(3y). The units are u, ms, s, m, h, d, w and y.
       - Without it, expiry is not checked.
     type: str
 seealso:
@@ -50,7 +50,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 spaces:
-  description: The shard spaces by database, those of one database in the order in which the server evaluates them.
+  description: The shard spaces, sorted by database and then in evaluation order.
   returned: success
   type: list
   elements: dict
@@ -71,7 +71,7 @@ spaces:
       description: The time that one shard spans, as the server shows it.
       type: str
     replication_factor:
-      description: Number of servers that hold each shard.
+      description: Number of replicas of each shard.
       type: int
     split:
       description: Number of shards for each span of time.
@@ -92,7 +92,7 @@ findings:
   contains:
     kind:
       description:
-        - V(unreachable), a space before it matches everything that it matches; V(overlap), some of it.
+        - V(unreachable), an earlier space matches all of this space's series; V(overlap), it matches some of them.
         - V(unknown), the expressions cannot be compared.
         - V(expires), data younger than O(data_age) is removed.
         - V(lengths), the shard durations differ, so a time range query across both spaces misses shards.
@@ -105,10 +105,10 @@ findings:
       description: The database.
       type: str
     space:
-      description: The space that is concerned; null with V(no-catch-all).
+      description: The affected space; null with V(no-catch-all).
       type: str
     by:
-      description: The space that comes before it, null where none is concerned.
+      description: The earlier space that causes the problem, or null.
       type: str
     text:
       description: The message.

@@ -19,12 +19,12 @@ description:
   - Regular files are copied. Links, sockets and pipes are not.
 options:
   paths:
-    description: Files and directories to copy. One that does not exist is reported, not an error.
+    description: Files and directories to copy. Missing paths are listed in RV(absent) and do not fail the task.
     type: list
     elements: path
     required: true
   dest:
-    description: The directory that receives the copies, below the state directory. Made with mode 0700.
+    description: The backup directory, below the state directory. Created with mode 0700.
     type: path
     required: true
   attempt:
@@ -35,7 +35,7 @@ options:
 attributes:
   check_mode:
     support: full
-    description: Says whether copies would be made, and makes none.
+    description: Reports whether a backup would be taken.
   diff_mode:
     support: none
     description: The copies equal their sources.
@@ -46,7 +46,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Keep the configuration and the metadata
+- name: Back up the configuration and the metadata
   dbfleet.upgrade.node_copies:
     paths:
       - /etc/influxdb/influxdb.conf

@@ -23,7 +23,7 @@ options:
     type: str
     required: true
   program:
-    description: Base name of the executable that serves, for example C(influxd). A script counts under its own name.
+    description: Base name of the server's binary, for example C(influxd). For a script, use the script's name.
     type: str
     required: true
   service:
@@ -31,7 +31,7 @@ options:
     type: str
     required: true
   environment_prefix:
-    description: Variables of the running service that begin with this are returned. Empty returns none.
+    description: Return the running service's environment variables that have this prefix. Empty returns none.
     type: str
     default: ''
   others:
@@ -47,7 +47,7 @@ options:
         type: str
         required: true
       program:
-        description: Base name of the executable that serves.
+        description: Base name of the server's binary.
         type: str
         required: true
       service:
@@ -91,16 +91,16 @@ EXAMPLES = r"""
     service: influxdb
     environment_prefix: INFLUXDB_
   become: true
-  register: look
+  register: inspected
 
 - name: Refuse a node whose package was left half installed
   ansible.builtin.assert:
-    that: look.node.package.status == 'install ok installed'
+    that: inspected.node.package.status == 'install ok installed'
 """
 
 RETURN = r"""
 node:
-  description: What was found.
+  description: The node's facts.
   type: dict
   returned: always
   contains:
@@ -114,7 +114,7 @@ node:
         - C(manager) (dpkg, rpm, archive or none), C(installed), C(name), C(version) (C(1.3.9-1)), C(upstream) (C(1.3.9)), C(arch),
           C(status) (of dpkg, for example C(install ok installed) or C(install ok half-configured)).
         - C(binary), for InfluxDB installed from an archive, is the path of the server binary.
-        - C(conffiles), a list of C(path) and C(modified), which is null if it cannot be told, as for a file that was removed.
+        - C(conffiles) is a list of C(path) and C(modified). C(modified) is null if unknown, as for a deleted file.
       type: dict
     unprotected_conffiles:
       description:
@@ -126,7 +126,7 @@ node:
         - C(name), C(unit), C(manager) (systemd, sysv or runit), C(exists), C(active), C(enabled), C(pid), C(exec) (the command of the unit,
           secrets masked), C(environment_files) that exist, C(unit_files) (the unit and its drop-ins) and C(scripts) (init script, job).
         - C(user) and C(group) of the unit, else of the running process, else of the init script; null if nothing reports them.
-        - C(active) of an init script means that its process was found, whatever the script says.
+        - For an init script, C(active) means that its process exists, regardless of the script's status.
         - C(restart) has two lists of messages. C(prevented) says why the unit cannot start, and C(differs) how its next start would
           differ from the running process.
       type: dict
@@ -143,9 +143,9 @@ node:
       type: dict
     state:
       description:
-        - C(exists), C(lock) (as it is in the file), C(swap) (C(id), C(state), C(step), C(finished), C(outcome) and C(running)),
-          C(installation) (of Cloudant Local, C(id) and C(finished)), C(journal) (C(entries) and C(last)), each null if there is none,
-          C(backups), the ids of complete backups, and C(unproved), the changes after which the node was never found to hold what it held.
+        - C(exists), C(lock) (the lock file's content), C(swap) (C(id), C(state), C(step), C(finished), C(outcome) and C(running)),
+          C(installation) (C(id) and C(finished), for Cloudant Local) and C(journal) (C(entries) and C(last)), each null if absent.
+          C(backups) lists the complete backups, and C(unproved) the changes whose data was never verified.
       type: dict
     disk:
       description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state directory or will hold it.
@@ -157,8 +157,8 @@ others:
   returned: always
 files:
   description:
-    - By the path of each of the O(files), what M(ansible.builtin.slurp) says of it, which is C(content), in Base64, or C(msg).
-    - A file whose secrets cannot be masked, such as one in UTF-16 or with texts of several lines, has C(msg).
+    - The O(files) by path, each with C(content) in Base64 or an error in C(msg), as in M(ansible.builtin.slurp).
+    - A file whose secrets cannot be masked, such as one in UTF-16 or with multi-line strings, has C(msg).
   type: dict
   returned: always
 """

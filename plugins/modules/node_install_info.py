@@ -15,7 +15,7 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Checks dependencies, file conflicts, and that the files can be replaced. The package need not be on the node.
-  - Changes nothing. An empty package with the same relations is made in a temporary directory of the system and removed again.
+  - Tests an empty package with the same relations, which it builds in a temporary directory.
 options:
   name:
     description: Name of the package.
@@ -34,7 +34,7 @@ options:
     type: dict
     default: {}
   files:
-    description: The files in the package, absolute.
+    description: Absolute paths of the package's files.
     type: list
     elements: path
     default: []
@@ -117,11 +117,11 @@ unmet:
       type: str
       sample: depends on curl
     found:
-      description: What there is instead.
+      description: Why the relation is unmet.
       type: str
       sample: curl is not installed
 displaced:
-  description: Other installed packages that hold files of this one. dpkg does not overwrite these. With rpm, they are among RV(unmet).
+  description: Installed packages that own files of this package, which dpkg does not overwrite. With rpm, they appear in RV(unmet).
   returned: success
   type: list
   elements: dict
@@ -134,7 +134,7 @@ displaced:
       description: Its version.
       type: str
     files:
-      description: The files that both have.
+      description: The conflicting files.
       type: list
       elements: str
       sample: [/usr/bin/influx]
@@ -142,17 +142,17 @@ displaced:
       description: Why dpkg would not remove the other package; empty if it would.
       type: str
 diverted:
-  description: Files that dpkg puts elsewhere, because C(dpkg-divert) told it so.
+  description: The files that C(dpkg-divert) redirects.
   returned: success
   type: list
   elements: dict
   contains:
     path:
-      description: Where the package has the file. What lies there stays.
+      description: The path in the package. The existing file there is not replaced.
       type: str
       sample: /usr/bin/influxd
     to:
-      description: Where it is put.
+      description: The path that dpkg installs the file to.
       type: str
       sample: /usr/bin/influxd.distrib
 fixed:

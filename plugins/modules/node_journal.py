@@ -14,11 +14,11 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Appends one line to the journal in the node's state directory, which is on the disk when the task ends.
-  - Every line is a sign of life of the run that holds the node's lock (M(dbfleet.upgrade.node_lock)). A phase does not start where another
-    run has taken that lock.
-  - Shows the end of a phase, or a note, on the controller as one line for people, with the time the phase took.
-  - Keeps the fact C(fleet_timeline), the phases of the node in this run.
+  - Appends one line to the journal in the node's state directory, and flushes it to disk.
+  - Each line is a heartbeat for the node's lock (M(dbfleet.upgrade.node_lock)). Starting a phase fails if another run has taken the
+    lock.
+  - Displays each note, and each finished phase with its duration, as one line on the controller.
+  - Maintains the fact C(fleet_timeline), which lists the node's phases in this run.
 options:
   state_dir:
     description: The state directory. Made with mode 0700 if it does not exist.
@@ -34,8 +34,8 @@ options:
     required: true
   state:
     description:
-      - V(started) opens the phase. V(ok), V(failed) and V(skipped) close it. V(note) is for anything worth keeping in between, such
-        as the former value of a setting that is about to be changed.
+      - V(started) opens the phase. V(ok), V(failed) and V(skipped) close it. V(note) records anything else, such as the previous value
+        of a setting.
     type: str
     choices: [started, ok, failed, skipped, note]
     required: true
@@ -60,19 +60,19 @@ options:
         type: str
         default: ''
   write:
-    description: V(false) shows the line and keeps the timeline without a connection to the node, for phases that must not touch it.
+    description: V(false) displays the line and updates the timeline without connecting to the node.
     type: bool
     default: true
 attributes:
   action:
     support: full
-    description: The action plugin shows the line and keeps the timeline.
+    description: The action plugin displays the line and updates the timeline.
   async:
     support: none
-    description: It ends at once.
+    description: Not supported.
   check_mode:
     support: full
-    description: Shows the line, keeps the timeline, and does not connect to the node.
+    description: Displays the line and updates the timeline without connecting to the node.
   diff_mode:
     support: none
     description: Lines are only appended.
@@ -83,13 +83,13 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Begin
+- name: Start the backup phase
   dbfleet.upgrade.node_journal:
     run_id: "{{ run_id }}"
     phase: backup
     state: started
 
-- name: End it and begin the next one
+- name: Finish the backup phase and start the upgrade phase
   dbfleet.upgrade.node_journal:
     run_id: "{{ run_id }}"
     phase: upgrade
@@ -98,7 +98,7 @@ EXAMPLES = r"""
       phase: backup
       detail: metadata, 5 databases, 41 KiB, verified
 
-- name: End
+- name: Finish the upgrade phase
   dbfleet.upgrade.node_journal:
     run_id: "{{ run_id }}"
     phase: upgrade

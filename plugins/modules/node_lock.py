@@ -9,26 +9,25 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_lock
-short_description: Let one run at a time work on a node
+short_description: Lock a node against concurrent runs
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Takes, renews or gives back the lock of a node, a file in the state folder that says which run works on it, for which target,
-    since when, and which process on which controller drives it.
-  - A run that ends cleanly gives its lock back. One that dies leaves it, and the node perhaps unfinished. Such a lock is taken over
-    by a run with the same target, which resumes; a run with another target is refused.
-  - The controller judges whether the holder is dead. A run of the same controller is dead if its process is. Nobody can look at
-    the processes of another controller, so its runs count as alive until O(ttl) seconds after they last renewed the lock or wrote
-    into the journal, by the node's clock.
-  - A run is known by its id together with the process that drives it, so two processes with the same id do not share a lock.
+  - Acquires, renews or releases the lock file in the node's state directory. The file records the run, its target version, its start
+    time and its process on the controller.
+  - A killed run leaves a stale lock, and possibly an unfinished change. A run with the same target takes the lock over and resumes. A
+    run with another target is refused.
+  - A lock from the same controller is stale once its process has exited. A lock from another controller is stale O(ttl) seconds after
+    its last renewal or journal entry, by the node's clock.
+  - A run is identified by its id and its process, so two processes with the same id do not share a lock.
 options:
   state_dir:
-    description: The state folder. Made with mode 0700 if it is not there.
+    description: The state directory. Created with mode 0700 if it does not exist.
     type: path
     default: /var/lib/dbfleet
   state:
-    description: V(held) takes or renews the lock. V(free) gives it back if this run holds it and leaves everybody else's.
+    description: V(held) acquires or renews the lock. V(free) releases it, but only if this run holds it.
     type: str
     choices: [held, free]
     default: held
@@ -37,40 +36,40 @@ options:
     type: str
     required: true
   target:
-    description: What this run upgrades to. Left out, the target of a dead run does not matter and is kept, as recovery needs it.
+    description: The target version. If omitted, as in a recovery, a stale lock with any target is taken over and keeps that target.
     type: str
   path:
-    description: The upgrade path, for people who read the lock.
+    description: The upgrade path. Informational.
     type: str
   ttl:
-    description: Seconds without a sign of life after which a run of another controller counts as dead.
+    description: Seconds without a heartbeat after which another controller's lock is stale.
     type: int
     default: 900
   break_lock:
     description:
-      - Take the lock although its holder, on another controller, may be alive, or although it was going to another target.
-      - Without effect on a run of this controller whose process is alive.
+      - Take the lock even if its holder on another controller may be alive, or it has another target.
+      - Never breaks the lock of a running process on this controller.
     type: bool
     default: false
   takeover_from:
-    description: Filled in by the action plugin. The run that was judged dead; the lock is taken over only if that run still holds it.
+    description: Set by the action plugin. The id of the dead run, which must still hold the lock for the takeover to succeed.
     type: str
   controller:
-    description: Filled in by the action plugin. The process that drives this run, with its host, boot, process namespace and start.
+    description: Set by the action plugin. The ansible-playbook process, with its host, boot id, PID namespace and start time.
     type: dict
   user:
-    description: Filled in by the action plugin. Who started this run.
+    description: Set by the action plugin. The user who started this run.
     type: str
 attributes:
   action:
     support: full
-    description: The action plugin says which process drives the run and judges whether the holder of a lock is alive.
+    description: The action plugin identifies the run's process and checks whether an existing lock is stale.
   async:
     support: none
-    description: It ends at once.
+    description: Not supported.
   check_mode:
     support: full
-    description: Fails like the real run where the lock could not be had, and has no effect.
+    description: Fails if the lock is unavailable, and writes nothing.
   diff_mode:
     support: none
     description: The lock itself is returned.
@@ -87,7 +86,7 @@ EXAMPLES = r"""
     target: 1.4.3
     path: influxdb
 
-- name: Give the lock back
+- name: Release the lock
   dbfleet.upgrade.node_lock:
     run_id: "{{ run_id }}"
     state: free
@@ -105,11 +104,11 @@ resumed:
   type: bool
   returned: success
 former:
-  description: The lock that was taken over or given back.
+  description: The lock that was taken over or released.
   type: dict
   returned: success
 reason:
-  description: V(lock-held) where another run holds the lock, V(lock-target) where a dead one was going to another target.
+  description: V(lock-held) if another run holds the lock; V(lock-target) if a stale lock has another target.
   type: str
   returned: failure
 held_by:
@@ -117,7 +116,7 @@ held_by:
   type: dict
   returned: failure
 age:
-  description: Seconds since the last sign of life of the other run, by the node's clock.
+  description: Seconds since the other run's last heartbeat, by the node's clock.
   type: float
   returned: if reason is lock-held
 """

@@ -18,7 +18,7 @@ description:
   - The file is replaced atomically, flushed to disk, and readable only by its owner.
 options:
   path:
-    description: The file. Its directory is made with mode 0700 if it does not exist.
+    description: Path of the file. A missing directory is created with mode 0700.
     type: path
     required: true
   content:
@@ -28,10 +28,10 @@ options:
 attributes:
   check_mode:
     support: full
-    description: Says whether the note would change, and writes none.
+    description: Reports whether the file would change.
   diff_mode:
     support: none
-    description: A note may hold secrets.
+    description: The file may contain secrets.
   platform:
     support: full
     platforms: posix
@@ -39,7 +39,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Keep the fingerprint
+- name: Store the fingerprint
   dbfleet.upgrade.node_note:
     path: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3/fingerprint.json
     content: "{{ before.fingerprint | to_json }}"

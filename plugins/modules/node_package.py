@@ -30,7 +30,7 @@ options:
     type: str
     required: true
   arch:
-    description: Architecture of the package. The node's own if left out.
+    description: Architecture of the package. Defaults to the node's.
     type: str
   dest:
     description: The directory that receives the package, below the state directory. Made with mode 0700.
@@ -40,9 +40,8 @@ options:
     description:
       - The sources to try, in order.
       - V(file) is the file in O(path).
-      - V(cache) is what apt keeps of its downloads in C(/var/cache/apt/archives), or yum, dnf and zypper below C(/var/cache).
-      - V(repository) is a download from the node's own repositories, with the lists as they are, by C(apt-get), C(dnf), C(yum) or
-        C(zypper).
+      - V(cache) is the download cache of apt (C(/var/cache/apt/archives)), or of yum, dnf or zypper (below C(/var/cache)).
+      - V(repository) downloads the package with C(apt-get), C(dnf), C(yum) or C(zypper), without refreshing the package lists.
       - V(installed) rebuilds the package from the installed files and the records of dpkg or rpm. An edited configuration file is packed
         with a blank line appended, and a deleted one as a blank line, so that both still count as changed after the installation.
         Documentation that the system keeps off the disk is left out.
@@ -55,10 +54,10 @@ options:
       - A package file on the controller, copied to the node if O(dest) does not hold the package yet. No other source is inspected.
     type: path
   path:
-    description: A package file that is on the node already. In O(dest) it is used as it lies there, elsewhere it is copied.
+    description: A package file on the node. It is copied unless it is already in O(dest).
     type: path
   sha256:
-    description: The digest of the package as published. Required with O(src) and O(path); demanded of every source but V(installed).
+    description: The published SHA-256. Required with O(src) and O(path), and checked for every source except V(installed).
     type: str
   unpack:
     description: Also unpack the package into this directory, replacing its content.
@@ -77,7 +76,7 @@ attributes:
     description: Not supported.
   check_mode:
     support: full
-    description: Says from which source the package would come, and has no effect.
+    description: Reports which source would provide the package.
   diff_mode:
     support: none
     description: Not supported.
@@ -95,9 +94,9 @@ EXAMPLES = r"""
     dest: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3
     sources: [cache, repository, installed]
   check_mode: true
-  register: way_back
+  register: rollback_package
 
-- name: Keep the package for the rollback
+- name: Stage the rollback package
   dbfleet.upgrade.node_package:
     name: influxdb
     version: 1.3.9
@@ -140,15 +139,15 @@ arch:
   type: str
   returned: success
 source:
-  description: Where it came from, V(file), V(cache), V(repository) or V(rebuilt).
+  description: The source that provided it, V(file), V(cache), V(repository) or V(rebuilt).
   type: str
   returned: success
 reason:
-  description: C(no-rollback-package) where no source has the package.
+  description: V(no-rollback-package) if no source has the package.
   type: str
   returned: failure
 tried:
-  description: Why each source could not give the package.
+  description: The error of each source.
   type: dict
   returned: failure
 """

@@ -23,11 +23,11 @@ options:
     type: str
     required: true
   version:
-    description: The version, as upstream calls it (C(1.4.3)) or with the package's build number (C(1.4.3-1)).
+    description: The upstream version (C(1.4.3)) or the package version (C(1.4.3-1)).
     type: str
     required: true
   arch:
-    description: Architecture of the package. The node's own if left out.
+    description: Architecture of the package. Defaults to the node's.
     type: str
 attributes:
   check_mode:
@@ -50,7 +50,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.node_package_info:
     name: influxdb
     version: 1.4.3
-  register: offered
+  register: candidate
 """
 
 RETURN = r"""
@@ -64,7 +64,7 @@ name:
   returned: success
   sample: influxdb
 version:
-  description: The version it holds.
+  description: The upstream version.
   type: str
   returned: success
   sample: 1.4.3
@@ -95,7 +95,7 @@ relations:
   type: dict
   returned: success
 files:
-  description: The files in the package, absolute; empty for an installer.
+  description: Absolute paths of the package's files.
   type: list
   elements: str
   returned: success
@@ -104,7 +104,7 @@ conffiles:
   type: dict
   returned: success
 reason:
-  description: C(package-repository) where the repositories do not offer it, or what they offer is damaged.
+  description: V(package-repository) if the package is unavailable or damaged.
   type: str
   returned: failure
 why:

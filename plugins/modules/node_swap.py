@@ -40,8 +40,8 @@ options:
     default: swapped
   id:
     description:
-      - Names this swap, for example V(influxdb-1.3.9-1.4.3). Copies are kept below O(state_dir) in C(backup/ID/swap).
-      - A further attempt after a complete rollback makes its own copies. Those of the former attempt are kept as C(swap.1) and so on.
+      - Identifies this swap, for example V(influxdb-1.3.9-1.4.3). Its backup is C(backup/ID/swap) below O(state_dir).
+      - A new attempt after a complete rollback takes a new backup. Earlier backups are renamed to C(swap.1) and so on.
     type: str
     required: true
   state_dir:
@@ -76,7 +76,7 @@ options:
         type: str
         required: true
       sha256:
-        description: SHA-256 of the file. Not compared when it is missing.
+        description: SHA-256 of the file, verified if given.
         type: str
   rollback_package:
     description: The old package. Without it, no rollback is possible once the new one is installed.
@@ -84,8 +84,7 @@ options:
     suboptions: *package
   displaced:
     description:
-      - Other packages whose files the new one brings itself, such as Debian's C(influxdb-client), which has C(/usr/bin/influx). dpkg does
-        not overwrite these.
+      - Packages whose files conflict with the new package, such as Debian's C(influxdb-client) with C(/usr/bin/influx).
       - They are removed before the installation, and installed again in a rollback. M(dbfleet.upgrade.node_install_info) finds them.
     type: list
     elements: dict
@@ -94,8 +93,8 @@ options:
   files:
     description:
       - Files to replace atomically between the installation and the restart.
-      - Their former content, owner and mode are kept first. A file that did not exist is removed in a rollback.
-      - What dpkg leaves beside them (C(.dpkg-dist) and the like) is removed, in both directions. What was there before stays as it was.
+      - Their content, owner and mode are backed up first. A rollback removes a file that did not exist before.
+      - New package manager leftovers beside them, such as C(.dpkg-dist) files, are removed in both directions. Existing ones stay.
     type: list
     elements: dict
     default: []
@@ -119,9 +118,8 @@ options:
         type: str
   keep:
     description:
-      - Files and directories that are copied while the service is stopped, such as the directory of the metadata. Keep them small, for
-        the time of copying is downtime. With O(stop_first), files that did not change for two seconds are copied before the stop, and
-        only the rest after it.
+      - Files and directories to back up while the service is stopped, such as the metadata directory. Copying adds to the downtime. With
+        O(stop_first), files that have been unchanged for two seconds are copied before the stop.
       - A rollback restores them if the new version never became ready. Otherwise they may hold acknowledged changes, so they are set
         aside and restored only if the old version does not start on them. RV(notes) reports that.
       - See O(put_back) for versions whose data the old one does not read.
@@ -153,8 +151,8 @@ options:
     default: false
   left_by_new:
     description:
-      - What the new version adds to the data and the old one would misread. In a rollback it is moved beside O(left_by_new[].folder),
-        with the ending C(.dbfleet-aside), after the new version was stopped, and RV(notes) say so.
+      - Files that the new version creates and the old one would misread. After stopping the new version, a rollback moves them to
+        O(left_by_new[].folder) with the suffix C(.dbfleet-aside), and reports that in RV(notes).
     type: list
     elements: dict
     default: []
@@ -198,12 +196,11 @@ options:
         default: inmem
   metastore:
     description:
-      - For InfluxDB 0.10 and 0.11, whose metastore later versions do not read. After the stop, the new program restores it from a backup,
-        as M(dbfleet.upgrade.influxdb_metastore_restore) does; O(metastore.meta_dir) has to be among O(keep).
-      - A backup that is out of date is refused before anything is changed, and once more after the stop.
-      - In a rollback the copy of the directory is always restored, for the old version would start empty on what the new one left. What
-        was there is copied aside. Shards that the backup does not know are moved beside their directory (C(.dbfleet-aside)), or their
-        numbers would be given twice.
+      - For InfluxDB 0.10 and 0.11, whose metastore later versions cannot read. After the stop, the new binary restores it from a backup,
+        as M(dbfleet.upgrade.influxdb_metastore_restore) does. O(keep) must include O(metastore.meta_dir).
+      - A stale backup is refused. This is checked before any change and again after the stop.
+      - A rollback always sets the directory's content aside and restores the original, because the old version would otherwise start
+        empty. Shards that the backup does not list are moved to C(DIRECTORY.dbfleet-aside), because their ids would be reused.
     type: dict
     suboptions:
       meta_dir:
@@ -231,11 +228,11 @@ options:
         type: str
         required: true
       program:
-        description: The server program of the new version, once it is installed.
+        description: Path of the new version's influxd after the installation.
         type: path
         default: /usr/bin/influxd
       owner:
-        description: The user of the service, who is given the metadata directory.
+        description: The service's user, who becomes the owner of the metadata directory.
         type: str
         required: true
       group:
@@ -246,8 +243,7 @@ options:
     description:
       - For InfluxDB. Shards in the formats b1 and bz1, which no version from 0.11 on reads, are converted while the service is stopped,
         as M(dbfleet.upgrade.influxdb_convert_shards) does.
-      - In a rollback the former files are restored, except for shards that were written to since. These stay in the format tsm1, which
-        0.10 reads too.
+      - A rollback restores the original files. Shards with later writes stay tsm1, which 0.10 can also read.
     type: dict
     suboptions:
       data_dir:
@@ -350,7 +346,7 @@ options:
     type: bool
     default: true
   wait:
-    description: Seconds that one call on the node waits for the end. RV(finished) says whether it was reached.
+    description: Seconds that one module call waits for the swap to finish. See RV(finished).
     type: float
     default: 20
   run:
@@ -363,13 +359,13 @@ options:
     type: int
     default: 3600
   reconnect_timeout:
-    description: Seconds that the controller tries to reach the node again after a lost connection, before it counts as unreachable.
+    description: Seconds to keep reconnecting after a lost connection, before the node counts as unreachable.
     type: int
     default: 300
 """
 
 EXAMPLES = r"""
-- name: From InfluxDB 1.3.9 to 1.4.3
+- name: Upgrade InfluxDB 1.3.9 to 1.4.3
   dbfleet.upgrade.node_swap:
     id: influxdb-1.3.9-1.4.3
     service: influxdb
@@ -428,27 +424,27 @@ steps:
       description: When it began, in seconds since 1970.
       type: float
     seconds:
-      description: How long it took.
+      description: Duration in seconds.
       type: float
     status:
       description: V(ok), V(skipped) (there was nothing to do), V(failed) or V(running).
       type: str
 step:
-  description: The step being done, empty at the end.
+  description: The current step; empty when finished.
   returned: always
   type: str
   sample: install
 downtime:
   description:
-    - Seconds from just before the stop of the service to the first ready answer, of the new version or of the restored one.
+    - Seconds from just before the service was stopped until the new or the restored version was ready.
     - 0 when the service was not stopped, V(null) when it is not known because the process of the swap was killed.
   returned: always
   type: float
   sample: 0.24
 reason:
   description:
-    - A word for why the swap failed, where there is one. V(metastore-stale) when the metadata changed since its backup was taken,
-      V(shards-unflushed) when points of a shard to be converted were in its log only.
+    - V(metastore-stale) if the metadata changed after its backup; V(shards-unflushed) if a shard to convert has points only in its WAL.
+      Empty if the failure has no reason code.
   returned: always
   type: str
   sample: ""
@@ -469,16 +465,16 @@ served_by_new:
   type: bool
   sample: true
 kept:
-  description: The copies for the rollback.
+  description: The backup for a rollback.
   returned: always
   type: dict
   sample: {dir: /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3/swap, files: [/etc/influxdb/influxdb.conf, /var/lib/influxdb/meta]}
   contains:
     dir:
-      description: Directory of the copies.
+      description: The backup directory.
       type: str
     files:
-      description: The files and directories of which it holds a copy.
+      description: The backed-up files and directories.
       type: list
       elements: str
 log_tail:
@@ -488,13 +484,13 @@ log_tail:
   elements: str
   sample: []
 run:
-  description: The run that did the work, see the option of the same name.
+  description: The O(run) that performed the swap.
   returned: always
   type: str
   sample: 6a5c1f4b0d6c4f0c8f6f0c3a7a8a9c11
 disconnected:
   description: Seconds that the controller could not reach the node.
-  returned: always, by the controller part
+  returned: always, by the action plugin
   type: float
   sample: 0.0
 """
@@ -605,7 +601,7 @@ ARGUMENTS = {
 
 def swap(parameters, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """timeout and reconnect_timeout are read by the controller part of the module."""
+    """The action plugin handles timeout and reconnect_timeout."""
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
     store = Store(parameters["state_dir"], parameters["id"])
     node = node_from(parameters, store.log)

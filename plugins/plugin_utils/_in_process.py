@@ -55,15 +55,15 @@ class ApiAction(NormalAction):
 class ProgressAction(ApiAction):
     """Runs a slow API module, displays its progress, and stops if ansible-playbook is killed.
 
-    Its answer(params, check_mode, tell) gives tell the progress every few seconds.
+    The module's answer() takes a third argument: a callback that receives the progress every few seconds.
     """
 
     module: Any
     what: ClassVar[str]
-    """What the module does, in a word."""
+    """The label of the progress lines."""
 
     def words(self, progress: Answer) -> str:
-        """Return the progress, that of one database where there are several, as people see it."""
+        """Format the progress, for one database if there are several."""
         raise NotImplementedError
 
     def _module_for(self, task_vars: dict[str, Any]) -> Any:
@@ -82,7 +82,7 @@ class ProgressAction(ApiAction):
         )
 
     def _all_words(self, progress: Answer) -> str:
-        """Return the progress of several databases, with that of one among them."""
+        """Format the overall progress and that of the current database."""
         if "databases_total" not in progress:
             database = self._task.args.get("database")
             return f"{database}, {self.words(progress)}" if database else self.words(progress)
@@ -142,5 +142,5 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
 
 
 def failure(message: str, **facts: Any) -> Answer:
-    """Return the answer of a module that failed."""
+    """Return the result of a failed module."""
     return {"failed": True, "changed": False, "msg": message, **facts}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""TOML as people write it: mistakes are told with their place, changes leave every comment, and secrets are not shown."""
+"""Parses and edits TOML. Errors give the position, edits preserve comments, and secrets are masked."""
 
 from __future__ import annotations
 
@@ -40,28 +40,28 @@ _OPENS = re.compile(r"""=\s*(?:\[|\"{3}|'{3})""")
 
 
 MARK = "\ufeff"
-"""The byte order mark. influxd reads past it from 1.0 on; to earlier releases it is a mistake."""
+"""The byte order mark. influxd ignores it from 1.0; earlier versions reject it."""
 
 _ENCODINGS = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 
 _UNREADABLE = "\ufffd"
-"""What stands for a byte that is no text. In a comment it does no harm."""
+"""Replaces an undecodable byte, which is harmless in a comment."""
 
 
 def decode(data: bytes) -> str:
-    """Return the text of a file as influxd does, with its byte order mark: UTF-8 unless that says otherwise."""
+    """Decode a file as influxd does: as UTF-8, unless a byte order mark says otherwise. The mark is kept."""
     return data.decode(_ENCODINGS.get(data[:2], "utf-8"), "replace")
 
 
 def slurp_text(result: Mapping[str, Any], path: str) -> str:
-    """Return the text of a file of a node. result is that of slurp, failed or not."""
+    """Return the text in a result of slurp. Raises FleetError if that failed."""
     if "content" not in result:
         raise FleetError(f"{path} cannot be read: {result.get('msg') or 'no reason was given'}")
     return decode(base64.b64decode(result["content"]))
 
 
 def parse(text: str, what: str) -> Mapping[str, Any]:
-    """Return the TOML document. what names it in errors, which say line and column and never quote a value."""
+    """Parse a TOML document. what names it in errors, which give line and column but never a value."""
     if not HAS_TOMLKIT:
         raise FleetError(
             "The Python library tomlkit is missing on the Ansible controller",
@@ -92,10 +92,10 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
 
 
 def _toml(text: str) -> str:
-    """Return the text in such a form that TOML 1.0 allows what influxd reads.
+    """Normalize what influxd accepts to valid TOML 1.0.
 
-    Its parser takes numbers with leading zeros for decimal ones, ends lines as Windows and the old Macintosh do, and heeds
-    nothing in a comment (BurntSushi/toml a4eecd4 to v0.3.1). A NUL is the end of the file to it; here it is a mistake.
+    Its parser reads numbers with leading zeros as decimal, accepts CRLF and CR, and ignores any byte in a comment (BurntSushi/toml
+    a4eecd4 to v0.3.1). It treats NUL as the end of the file; here NUL is an error.
     """
     text = _ODD.sub(_UNREADABLE, re.sub(r"\r\n?", "\n", text))
     return _ZEROS.sub(r"\g<before>", text)
@@ -107,17 +107,17 @@ def unwrap(value: Any) -> Any:
 
 
 def source_text(value: Any) -> str:
-    """Return a value as its author wrote it."""
+    """Return a value's original TOML text."""
     return str((value if hasattr(value, "as_string") else tomlkit.item(value)).as_string())
 
 
 def mask(text: str) -> str:
-    """Return the text with every secret replaced by ***. Empty ones stay: that nothing is set is no secret."""
+    """Replace every non-empty secret with ***."""
     return _SECRET.sub(r"\g<key>***", text)
 
 
 def is_secret(key: str) -> bool:
-    """Say whether the value of a key must not be shown."""
+    """Return whether a key's value must be masked."""
     return mask(f"{key} = 1") != f"{key} = 1"
 
 
@@ -132,7 +132,7 @@ class Section:
 
 
 class TomlEditor:
-    """A TOML text that can be filled in: values go beside the commented sample of their key, and nothing else moves."""
+    """Edits TOML text in place. Each value goes beside the commented sample of its key, and other lines stay unchanged."""
 
     def __init__(self, text: str) -> None:
         self._lines = text.replace("\r\n", "\n").split("\n")
@@ -141,11 +141,11 @@ class TomlEditor:
         return "\n".join(self._lines).rstrip("\n") + "\n"
 
     def put(self, section: str, key: str, value: str) -> None:
-        """Set one value; value is TOML text. The section is made where it is missing."""
+        """Set one value, given as TOML text. A missing section is created."""
         self._put(self._open(section, f"[{section}]"), key, value)
 
     def replace_array(self, name: str, entries: Sequence[Mapping[str, str]]) -> None:
-        """Make entries the tables of an array."""
+        """Replace the tables of an array with entries."""
         header = f"[[{name}]]"
         first, *others = entries
         self._open(name, header)
@@ -190,7 +190,7 @@ class TomlEditor:
         return [section for section in self._sections() if section.name == name and not section.commented]
 
     def _open(self, name: str, header: str) -> Section:
-        """Return the section; make it where the text has none or only a commented one."""
+        """Return the section, creating it if it is missing or commented out."""
         samples = [one for one in self._sections() if one.name == name and one.commented and not self._values(one)]
         if not self._active(name) and samples:
             self._lines.insert(samples[0].start, header)
@@ -217,7 +217,7 @@ class TomlEditor:
         return [(at, length, name) for at, length, off, name in self._keys(section) if not off]
 
     def _length(self, index: int, end: int, commented: bool) -> int:
-        """Return how many lines a value takes: an array or a long string as many as TOML needs to be complete, else one."""
+        """Return the number of lines of a value. Arrays and multi-line strings may have several."""
         if not _OPENS.search(self._lines[index]):
             return 1
         lines: list[str] = []
@@ -247,6 +247,6 @@ class TomlEditor:
 
 
 def _comment(line: str) -> str:
-    """Return the comment behind the value of a line, with the space before it."""
+    """Return a line's trailing comment, with its leading space."""
     ((_key, item),) = tomlkit.parse(line).body[:1]
     return str(item.trivia.comment_ws + item.trivia.comment)

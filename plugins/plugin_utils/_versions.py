@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Version numbers as the products and their packages write them."""
+"""Parses and compares product versions."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ Release = tuple[int, ...]
 
 @dataclass(frozen=True)
 class Version:
-    """One release of a product.
+    """A product version.
 
-    InfluxDB Enterprise carries two numbers: 1.2.4-c1.2.5 is Enterprise 1.2.5, built on InfluxDB 1.2.4 (its rpm packages
-    write 1.2.4_c1.2.5). The second one names the release, so that is the one compared.
+    InfluxDB Enterprise has two numbers: 1.2.4-c1.2.5 (1.2.4_c1.2.5 in rpm packages) is Enterprise 1.2.5, built on InfluxDB 1.2.4.
+    Comparisons use the second.
     """
 
     base: Release
@@ -28,12 +28,12 @@ class Version:
 
     @property
     def release(self) -> Release:
-        """The numbers that name the release."""
+        """The components of the product's version."""
         return self.enterprise or self.base
 
     @property
     def order(self) -> tuple[Release, bool]:
-        """What versions are put in order by: a candidate comes before its release."""
+        """The sort key. A release candidate comes before its release."""
         return self.release, not self.candidate
 
     def __str__(self) -> str:
@@ -42,12 +42,12 @@ class Version:
 
 
 def dotted(numbers: Release) -> str:
-    """Write the numbers of a release as people do."""
+    """Join version components with dots."""
     return ".".join(map(str, numbers))
 
 
 def parse(text: str) -> Version | None:
-    """Read a version; None if it is not one. A release has three or four numbers: 1.4 is a series, not a release."""
+    """Parse a version with three or four components, or return None. 1.4 is a series, not a version."""
     match = FORM.match(text.strip())
     if match is None:
         return None
@@ -56,7 +56,7 @@ def parse(text: str) -> Version | None:
 
 
 def release(text: str) -> Release:
-    """Return the numbers of a version, such as (1, 4, 3); of InfluxDB Enterprise those of the InfluxDB inside."""
+    """Return a version's components, such as (1, 4, 3). For InfluxDB Enterprise, return those of the embedded InfluxDB."""
     version = parse(str(text))
     if version is None:
         raise FleetError(f"{text!r} is not a version", "a release such as 1.4.3", "correct the version")
@@ -64,7 +64,7 @@ def release(text: str) -> Release:
 
 
 def same(first: str, second: str) -> bool:
-    """Say whether both name one release: 1.4.3-1 (a package) is 1.4.3, 1.2.4-c1.2.5 is Enterprise 1.2.5."""
+    """Return whether two versions are equal: 1.4.3-1 equals 1.4.3, and 1.2.4-c1.2.5 equals Enterprise 1.2.5."""
     one, other = parse(first), parse(second)
     if one is None or other is None:
         return first == second

@@ -18,18 +18,16 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Result = collections.namedtuple("Result", ["rc", "out", "err"])
-"""rc: exit code, 127 where the program does not exist; out, err: text."""
+"""rc: exit code, 127 if the binary does not exist; out, err: text."""
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 def run_command(argv, environ=None, data=None):
     # type: (List[str], Optional[Dict[str, str]], Optional[str]) -> Result
-    """Run argv without a shell, in the C locale, with a clean environment plus environ; wait for its end.
+    """Run argv without a shell, in the C locale, with a clean environment plus environ. data is its standard input.
 
-    data is what it reads from its standard input, which is empty otherwise.
-
-    The clean environment matters: INFLUXDB_* of the caller would change what influxd prints as its defaults.
+    The caller's INFLUXDB_* variables would otherwise change the defaults that influxd prints.
     """
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": os.path.expanduser("~"), "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})

@@ -62,9 +62,9 @@ def read(dest):
 
 def verify(dest):
     # type: (str) -> Dict[str, Any]
-    """Return the manifest of a directory of copies after reading every copy again.
+    """Verify every file of a backup and return its manifest.
 
-    Raises FleetError naming the first copy that is missing or not what was copied.
+    Raises FleetError for the first missing or modified file.
     """
     manifest = read(dest)
     for entry in manifest["files"]:
@@ -89,10 +89,10 @@ def make_room(directory, attempt):
 
 def keep(paths, dest):
     # type: (List[str], str) -> Dict[str, Any]
-    """Copy the regular files at or below paths into the new directory dest, with owner and mode, and return the manifest.
+    """Back up the regular files at or below paths to the new directory dest, with owner and mode, and return the manifest.
 
-    A path that does not exist is listed as absent. The directory appears when it is complete; what a dead run left beside
-    it under the name dest.partial is taken again. Raises FleetError if dest holds something else.
+    Missing paths are listed as absent. dest appears atomically, and an interrupted dest.partial is replaced. Raises FleetError if dest
+    contains other files.
     """
     if os.path.isdir(dest) and os.listdir(dest):
         raise FleetError(

@@ -28,8 +28,8 @@ DPKG_PROGRESS = re.compile(
 DPKG_HEADING = re.compile("^dpkg: (?:dependency problems prevent|regarding )")
 
 WORST = (
-    re.compile(r"^(?:run|panic|fatal error|backup|restore|\w+ failed): "),  # the last words of Go's programs
-    re.compile("^(?:unknown command |flag provided but not defined)"),  # before their usage
+    re.compile(r"^(?:run|panic|fatal error|backup|restore|\w+ failed): "),  # fatal errors of Go binaries
+    re.compile("^(?:unknown command |flag provided but not defined)"),  # printed before the usage text
     re.compile(r"\[ALERT\]|\[critical\]|\[emergency\]|\[error\]|\[E\]|\[EROR\]|\blvl=error\b", re.IGNORECASE),
     re.compile("error|fail|denied|cannot|not found|no such|refused|invalid|panic|fatal|broken|aborting", re.IGNORECASE),
 )

@@ -20,15 +20,15 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEW = ".dbfleet-new"
-"""Ending of a file that is about to replace another of the same directory."""
+"""Suffix of the temporary file in an atomic replacement."""
 
 TIME_SLACK = 0.001
-"""Seconds by which the time of a copy may differ from the one that it was given: Python 2.7 keeps no nanoseconds."""
+"""Tolerance in seconds for a copy's mtime, because Python 2.7 lacks nanosecond precision."""
 
 
 def digest_of(path):
     # type: (str) -> str
-    """Return the SHA-256 of a file, read in pieces."""
+    """Return the SHA-256 of a file in hexadecimal."""
     found = hashlib.sha256()
     with open(path, "rb") as source:
         for piece in iter(lambda: source.read(1 << 20), b""):
@@ -105,7 +105,7 @@ def replace_file(source, dest, uid, gid, mode, mtime=None):
 
 def discard_new(dest):
     # type: (str) -> None
-    """Remove what a replace_file that was interrupted left beside dest."""
+    """Remove the temporary file of an interrupted replace_file()."""
     _discard(os.path.realpath(dest) + NEW)
 
 
@@ -125,7 +125,7 @@ def _discard(path):
 
 def copy_entry(source, target):
     # type: (str, str) -> None
-    """Copy a file, link or directory with owners, modes and times; sockets and pipes hold nothing and are left out."""
+    """Copy a file, link or directory with owners, modes and times. Sockets and pipes are skipped."""
     info = os.lstat(source)
     if stat.S_ISLNK(info.st_mode):
         os.symlink(os.readlink(source), target)
@@ -150,7 +150,7 @@ def _copy_metadata(target, info):
 
 def copy_settled(source, target, before):
     # type: (str, str, float) -> None
-    """Copy the files that were last changed before a time (since 1970), of a directory that is in use: files of it may vanish meanwhile."""
+    """Copy the files last modified before a Unix time. The directory is in use, so files may disappear."""
     try:
         info = os.lstat(source)
         if stat.S_ISDIR(info.st_mode):
@@ -167,9 +167,9 @@ def copy_settled(source, target, before):
 
 def mirror_entry(source, target, settled=None):
     # type: (str, str, Optional[float]) -> None
-    """Make target what source is. A directory stays and its content is replaced, so that a mount point can be one.
+    """Make target identical to source. A directory is updated in place, because it may be a mount point.
 
-    settled: a time since 1970. Files that were last changed before it, and have the same size and time in target, are the same.
+    Files last modified before the Unix time settled are skipped if their size and mtime match.
     """
     info = os.lstat(source)
     if not stat.S_ISDIR(info.st_mode):
@@ -235,7 +235,7 @@ def _survey(path, name):
 
 def size_of(path):
     # type: (str) -> int
-    """Bytes of all files below path."""
+    """Return the total size of the files below path."""
     if not os.path.isdir(path) or os.path.islink(path):
         return os.lstat(path).st_size
     return sum(size_of(os.path.join(path, name)) for name in os.listdir(path))
@@ -243,7 +243,7 @@ def size_of(path):
 
 def sync_tree(path):
     # type: (str) -> None
-    """Wait until everything below path is on disk."""
+    """Flush everything below path to disk."""
     if os.path.islink(path):
         return
     for name in os.listdir(path) if os.path.isdir(path) else []:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The journal of a node: what was done to it, one JSON object a line."""
+"""A node's journal of changes, in JSON Lines format."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -40,7 +40,7 @@ SECRET = re.compile(r"password|secret|token", re.IGNORECASE)
 
 def mask_secrets(data):
     # type: (Any) -> Any
-    """Return data without the values whose keys sound secret, at any depth."""
+    """Recursively mask the values whose keys suggest a secret."""
     if isinstance(data, dict):
         return {key: MASK if SECRET.search(str(key)) else mask_secrets(value) for key, value in data.items()}
     if isinstance(data, (list, tuple)):
@@ -65,9 +65,9 @@ def entry(run_id, phase, state, detail, data, now):
 
 def append(path, line):
     # type: (str, Dict[str, Any]) -> None
-    """Append one object to the journal at path, on the disk when this returns.
+    """Append one entry to the journal and flush it to disk.
 
-    One write under a lock, so that lines of two writers never mix. A line that a crash tore is left as it is and ended.
+    A single locked write keeps concurrent lines apart. A partial line from a crash is terminated and left in place.
     """
     text = (json.dumps(line, sort_keys=True) + "\n").encode("utf-8")
     descriptor = os.open(path, os.O_RDWR | os.O_APPEND | os.O_CREAT, 0o600)
@@ -81,7 +81,7 @@ def append(path, line):
 
 def read_journal(path):
     # type: (str) -> List[Dict[str, Any]]
-    """Return the lines of the journal at path, oldest first; none where there is no journal. Torn lines are left out."""
+    """Return the journal's entries, oldest first, without partial lines. A missing journal is empty."""
     if not os.path.exists(path):
         return []
     with io.open(path, encoding="utf-8", errors="replace") as stream:

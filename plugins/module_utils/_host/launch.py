@@ -24,8 +24,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Process = collections.namedtuple("Process", ["pid", "ticks", "started", "replaced"])
-"""ticks: start in clock ticks since boot (pid and ticks name a process permanently); started: the same as epoch seconds;
-replaced: its program is no longer the one on disk, as after the installation of another version."""
+"""ticks: start time in clock ticks since boot, which makes the pid unique; started: the same as Unix time; replaced: the binary on disk
+has changed since the start, as after an installation.
+"""
 
 LISTEN = "0A"
 
@@ -38,16 +39,16 @@ def monotonic():
 
 def close_on_exec(descriptor):
     # type: (int) -> None
-    """Keep a descriptor from the programs started later: a daemon that inherits a lock would hold it for ever."""
+    """Keep child processes from inheriting a descriptor: a daemon would hold an inherited lock forever."""
     fcntl.fcntl(descriptor, fcntl.F_SETFD, fcntl.fcntl(descriptor, fcntl.F_GETFD) | fcntl.FD_CLOEXEC)
 
 
 def launch(argv, log):
     # type: (List[str], str) -> subprocess.Popen[bytes]
-    """Start argv without waiting; what it prints goes to the file log.
+    """Start argv without waiting, with its output in the file log.
 
-    Never a pipe: a daemon started by argv would keep it open, and its reader waiting. close_fds is left out on Python 2.7, where
-    it tries every possible descriptor one by one; all of ours are closed on exec.
+    A daemon would keep a pipe open and block its reader. close_fds is not used on Python 2.7, where it tries every possible descriptor;
+    ours are all close-on-exec.
     """
     with open(os.devnull, "rb") as nothing, open(log, "ab") as output:
         close_on_exec(nothing.fileno())
@@ -118,7 +119,7 @@ class Processes(object):
 
     def _stat(self, pid):
         # type: (int) -> Optional[List[str]]
-        """Return the fields of /proc/PID/stat after the name, which may itself hold blanks and brackets: state is 0, start is 19."""
+        """Return the fields of /proc/PID/stat after the name, which may contain spaces and parentheses: state is 0, start is 19."""
         try:
             with open(os.path.join(self.proc, str(pid), "stat")) as source:
                 return source.read().rpartition(")")[2].split()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The lock of a node: one run at a time. Whether the run that holds it still lives is for the controller to judge."""
+"""The lock that allows one run per node. The controller decides whether a lock is stale."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,9 +41,9 @@ ARGUMENTS = {
 
 def private_dir(path):
     # type: (str) -> None
-    """Make a folder, and those above it, that only their owner can read, or see to it that an existing one is."""
+    """Create a directory and its parents with mode 0700, or restrict an existing one to its owner."""
     if not os.path.isdir(path):
-        umask = os.umask(0o077)  # the mode that makedirs takes is for the last folder only, from Python 3.7
+        umask = os.umask(0o077)  # from Python 3.7, makedirs applies its mode only to the last directory
         try:
             os.makedirs(path)
         finally:
@@ -61,7 +61,7 @@ def private_dir(path):
 
 def read(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return the lock, or None where there is none. What cannot be read as a lock is one: of a run without a name."""
+    """Return the lock, or None. An unreadable file counts as the lock of an unknown run."""
     path = os.path.join(state_dir, NAME)
     if not os.path.exists(path):
         return None
@@ -75,7 +75,7 @@ def read(state_dir):
 
 def last_sign(state_dir, lock):
     # type: (str, Dict[str, Any]) -> float
-    """Return when the holder was last heard of, by the node's clock: it renewed the lock or wrote into the journal."""
+    """Return the time of the holder's last renewal or journal entry, by the node's clock."""
     journal = os.path.join(state_dir, JOURNAL)
     written = os.path.getmtime(journal) if os.path.exists(journal) else 0.0
     return max(float(lock.get("renewed") or 0.0), written)
@@ -83,16 +83,16 @@ def last_sign(state_dir, lock):
 
 def is_ours(lock, claim):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
-    """Return whether the lock belongs to the claim's run and the process that drives it; a run may be named alike twice."""
+    """Return whether the lock has the claim's run id and process. Run ids alone need not be unique."""
     return lock.get("run_id") == claim["run_id"] and lock.get("controller") == claim["controller"]
 
 
 def hold(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode=False):
     # type: (str, Dict[str, Any], float, Optional[str], bool, bool) -> Dict[str, Any]
-    """Take or renew the lock for claim (run_id, target, path, controller, user).
+    """Acquire or renew the lock for claim (run_id, target, path, controller, user).
 
-    takeover_from names the run that the lock is taken from, and nothing happens unless it still holds it. Raises FleetError
-    with the facts reason (lock-held, lock-target), held_by and age where the lock stays with its holder.
+    A takeover succeeds only if the run takeover_from still holds the lock. A refusal is a FleetError with reason (lock-held or
+    lock-target), held_by and age.
     """
     if check_mode:
         return _held(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
@@ -108,7 +108,7 @@ def hold(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode
 
 def demand(state_dir, run_id):
     # type: (str, str) -> None
-    """Raise FleetError where another run has taken the lock, as one may that was told to break it."""
+    """Raise FleetError if another run has taken the lock, for example with break_lock."""
     lock = read(state_dir)
     if lock is not None and lock["run_id"] != run_id:
         raise FleetError(
@@ -120,7 +120,7 @@ def demand(state_dir, run_id):
 
 def free(state_dir, claim, check_mode=False):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
-    """Give the lock back if the claim's run holds it; leave everybody else's."""
+    """Release the lock if the claim's run holds it."""
     if not os.path.isdir(state_dir):
         return {"changed": False, "lock": None, "resumed": False, "former": None}
     guard = _guard(state_dir)
@@ -136,7 +136,7 @@ def free(state_dir, claim, check_mode=False):
 
 def _held(lock, state_dir, claim, now, takeover_from, break_lock):
     # type: (Optional[Dict[str, Any]], str, Dict[str, Any], float, Optional[str], bool) -> Dict[str, Any]
-    """Return the result of holding the lock; raise FleetError where it is another's."""
+    """Return the result of acquiring the lock. Raises FleetError if another run holds it."""
     wanted = dict(claim, acquired=round(now, 3), renewed=round(now, 3))
     if lock is None:
         return {"changed": True, "lock": wanted, "resumed": False, "former": None}
@@ -181,7 +181,7 @@ def _other_target(lock, claim):
 
 def holder(lock):
     # type: (Dict[str, Any]) -> str
-    """Return for people who holds a lock, from where, to which target and since when."""
+    """Describe a lock's run, user, controller, target and start time."""
     if lock.get("unreadable"):
         return "a file that cannot be read as a lock"
     controller = lock.get("controller") or {}
@@ -197,7 +197,7 @@ def holder(lock):
 
 def _guard(state_dir, clock=time.time, sleep=time.sleep):
     # type: (str, Callable[[], float], Callable[[float], None]) -> int
-    """Return a descriptor that keeps other readers and writers of the lock out until it is closed."""
+    """Return a descriptor that gives exclusive access to the lock file until it is closed."""
     descriptor = os.open(state_dir, os.O_RDONLY)
     end = clock() + GUARD_SECONDS
     while True:
@@ -217,7 +217,7 @@ def _guard(state_dir, clock=time.time, sleep=time.sleep):
 
 def _replace(state_dir, lock):
     # type: (str, Dict[str, Any]) -> None
-    """Write the lock so that a reader, or a crash, finds the former or the new one and never half of it."""
+    """Write the lock file atomically."""
     path = os.path.join(state_dir, NAME)
     descriptor = os.open(path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
     with os.fdopen(descriptor, "wb") as stream:

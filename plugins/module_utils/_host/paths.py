@@ -81,7 +81,7 @@ def move_aside(path, directory):
 
 def free_space(path):
     # type: (str) -> Dict[str, int]
-    """Bytes free and in total where path is, or will be once it is made. Equal devices are the same disk."""
+    """Return the free and total bytes and the device of the file system for path, which need not exist."""
     while not os.path.exists(path) and path != os.path.dirname(path):
         path = os.path.dirname(path)
     found = os.statvfs(path)

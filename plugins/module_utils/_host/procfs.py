@@ -31,7 +31,7 @@ DELETED = " (deleted)"
 
 def read_text(path):
     # type: (str) -> str
-    """Return the text of a file, or an empty text where it cannot be read: a process may end while it is inspected."""
+    """Return a file's text, or "" if it is unreadable: a process may exit during the inspection."""
     try:
         return read(path)
     except (IOError, OSError):
@@ -40,9 +40,9 @@ def read_text(path):
 
 def as_owner(directory, read):
     # type: (str, Callable[[], str]) -> str
-    """Return read(), which inspects the process of directory; where that is denied to root, do it as the process's user.
+    """Return read(), retrying as the owner of the process directory if root is denied.
 
-    In a container without CAP_SYS_PTRACE, root may not look into the processes of others, but their owners may.
+    In a container without CAP_SYS_PTRACE, only a process's owner can inspect it.
     """
     try:
         return read()
@@ -80,19 +80,19 @@ def mask_args(args):
 
 def mask_logins(text):
     # type: (str) -> str
-    """Return a text without the passwords of the URLs in it."""
+    """Mask the passwords of the URLs in a text."""
     return URL_LOGIN.sub(r"\1:" + MASK + "@", text)
 
 
 def mask_environment(environ):
     # type: (Dict[str, str]) -> Dict[str, str]
-    """Return environ without the values of the variables whose names sound secret."""
+    """Mask the variables whose names suggest a secret."""
     return {name: MASK if SECRET_VARIABLE.search(name) else value for name, value in environ.items()}
 
 
 def user_name(uid):
     # type: (int) -> str
-    """Return the name of a user, or the number where it has none."""
+    """Return a user's name, or the uid if it has none."""
     try:
         return pwd.getpwuid(uid).pw_name
     except KeyError:
@@ -101,7 +101,7 @@ def user_name(uid):
 
 def group_name(gid):
     # type: (int) -> str
-    """Return the name of a group, or the number where it has none."""
+    """Return a group's name, or the gid if it has none."""
     try:
         return grp.getgrgid(gid).gr_name
     except KeyError:
@@ -124,7 +124,7 @@ def find(program, proc="/proc"):
     # type: (str, str) -> List[Dict[str, Any]]
     """Return the processes whose executable, or interpreted script, has the base name program, oldest first.
 
-    Those of containers are none of the node's.
+    Processes in containers are skipped.
     """
     found = [_process(int(name), program, proc) for name in os.listdir(proc) if name.isdigit()]
     own = [process for process in found if process and not _is_contained(process["pid"], proc)]
@@ -147,14 +147,14 @@ def units(pid, proc="/proc"):
 
 def service_unit(pid, proc="/proc"):
     # type: (int, str) -> Optional[str]
-    """Return the name of the systemd service that a process belongs to, None if it is of none."""
+    """Return the name of a process's systemd service, or None."""
     services = [unit for unit in units(pid, proc) if unit.endswith(".service") and not unit.startswith("user@")]
     return services[-1] if services else None
 
 
 def _is_contained(pid, proc):
     # type: (int, str) -> bool
-    """Does a process have its own numbers of processes, as those of a container do? Kernels that cannot report have none."""
+    """Return whether a process has its own PID namespace, as in a container. False if the kernel does not report it."""
     directory = "{0}/{1}".format(proc, pid)
     try:
         return as_owner(directory, lambda: os.readlink(directory + "/ns/pid")) != os.readlink(proc + "/self/ns/pid")
@@ -188,7 +188,7 @@ def _process(pid, program, proc):
 
 def _executable(directory, called):
     # type: (str, str) -> Optional[str]
-    """Return the file that a process runs, None if it ended meanwhile; where nobody may see it, the name it was called by."""
+    """Return a process's binary, None if it has exited, or argv[0] if access is denied."""
     try:
         return as_owner(directory, lambda: os.readlink(directory + "/exe"))
     except OSError as error:
@@ -197,16 +197,16 @@ def _executable(directory, called):
 
 def read(path):
     # type: (str) -> str
-    """Return the text of a file, of the same type as what os returns; see read_text for one that may not be there."""
+    """Return a file's text as the native str. Use read_text() if the file may be missing."""
     with open(path, "rb") as stream:
         return to_native(stream.read())
 
 
 def _program_path(exe, args, program):
     # type: (str, List[str], str) -> Optional[str]
-    """Return the path of the program that a process runs if its base name is program.
+    """Return the path of a process's binary or script if its base name is program.
 
-    A service written in a script has the interpreter as its executable. Scripts below /etc are those that start services.
+    A script's executable is its interpreter. Scripts below /etc are init scripts and do not count.
     """
     path = exe[: -len(DELETED)] if exe.endswith(DELETED) else exe
     is_link = os.path.basename(args[0]) == program and os.path.realpath(args[0]) == path  # such as influxd -> influxd-1.8.10

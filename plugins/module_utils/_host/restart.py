@@ -74,7 +74,7 @@ def _split(text):
     # type: (str) -> List[str]
     try:
         return shlex.split(text)
-    except ValueError:  # a quotation mark without its other one
+    except ValueError:  # an unbalanced quote
         return text.split()
 
 

@@ -25,7 +25,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def state(state_dir):
     # type: (str) -> Dict[str, Any]
-    """Return what the state directory holds."""
+    """Summarize the state directory."""
     lines = journal.read_journal(os.path.join(state_dir, journal.NAME))
     return {
         "exists": os.path.isdir(state_dir),
@@ -41,7 +41,7 @@ def state(state_dir):
 
 def swap(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return how far the last swap came, and whether it still runs; None if there was none."""
+    """Return the progress of the last swap and whether it is running, or None."""
     path = os.path.join(state_dir, "swap.json")
     if not os.path.exists(path):
         return None
@@ -86,7 +86,7 @@ def locked(path):
 
 def wait_for_swap(state_dir, seconds, sleep):
     # type: (str, int, Callable[[float], Any]) -> None
-    """Return when no swap runs on the node any more, at the latest after so many seconds."""
+    """Wait up to this many seconds for a running swap to finish."""
     pause = 0.5
     for _attempt in range(int(seconds / pause)):
         if not locked(os.path.join(state_dir, "swap.lock")):

@@ -28,9 +28,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 State = collections.namedtuple("State", ["running", "failed", "restarting", "pid", "starting"])
-"""running: wanted and there; failed: given up by the service manager; restarting: waiting for the next try after a crash;
-pid: main process, 0 where there is none or where it is not known; starting: there, but its start has not ended yet, which a unit
-of the type forking or notify decides."""
+"""A service's state according to its manager.
+
+failed: the manager gave up; restarting: waiting to restart after a crash; pid: the main process, or 0 if unknown; starting: running, but
+a forking or notify unit has not reported readiness.
+"""
 
 # systemd ends a stop by itself (TimeoutStopSec, 90 s by default); influxd's init script kills after 30 s.
 STOP_LIMIT = 600.0
@@ -41,7 +43,7 @@ LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.
 """How init scripts and their defaults files name the daemon's log."""
 
 DROP_INS = "{0}/systemd/system/{1}.d"
-"""Below /run they are gone with the next boot at the latest."""
+"""Drop-ins below /run disappear at the next boot."""
 PATIENCE, HELD = "dbfleet-start.conf", "dbfleet-held.conf"
 
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
@@ -123,7 +125,7 @@ class Systemd(object):
 
     def reload(self):
         # type: () -> None
-        """Read unit files again, and forget crashes: systemd refuses to start what crashed five times in ten seconds."""
+        """Reload unit files and reset failures: systemd refuses to start a unit that crashed five times in ten seconds."""
         result = self._run(["systemctl", "daemon-reload"])
         if result.rc != 0:
             raise FleetError("systemctl daemon-reload failed: {0}".format(result.err.strip()))

@@ -43,7 +43,7 @@ NO_SERVICE = {
 
 def init_system(run, root=""):
     # type: (Callable[[List[str]], Any], str) -> str
-    """Return what starts services: systemd, upstart or sysv."""
+    """Return the init system: systemd, upstart or sysv."""
     if os.path.isdir(root + "/run/systemd/system"):
         return "systemd"
     answer = run(["initctl", "version"])
@@ -52,7 +52,7 @@ def init_system(run, root=""):
 
 def service(name, init, processes, run, root=""):
     # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return the service as the node's init system, or runit, knows it. User and group are None if nothing reports them."""
+    """Describe a service of the init system or of runit. User and group are None if unknown."""
     if os.path.isdir(root + RUNIT + name + "/supervise"):
         return runit_service(name, processes, run, root)
     by_script = script_service(name, processes, run, root)
@@ -64,7 +64,7 @@ def service(name, init, processes, run, root=""):
 
 def properties(text):
     # type: (str) -> Dict[str, List[str]]
-    """Return what systemctl show prints: property -> values, for some are printed once for each value."""
+    """Parse systemctl show into lists of values by property, because some properties repeat."""
     found = {}  # type: Dict[str, List[str]]
     for line in text.splitlines():
         key, _equals, value = line.partition("=")
@@ -75,7 +75,7 @@ def properties(text):
 
 def systemd_service(name, shown, processes, by_script, root=""):
     # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], str) -> Dict[str, Any]
-    """Return a service from its unit's properties. A unit made from an init script is judged as a script."""
+    """Describe a service from its unit's properties. A unit generated from an init script is treated as that script."""
     first = {key: values[0] for key, values in shown.items()}
     generated = by_script["exists"] and "SourcePath" in first
     if first.get("LoadState", "not-found") == "not-found":
@@ -108,7 +108,7 @@ def systemd_service(name, shown, processes, by_script, root=""):
 
 def service_files(found):
     # type: (Dict[str, Any]) -> List[str]
-    """Return the files that say how a service is started, which is the result of service()."""
+    """Return the files that define a service, given the result of service()."""
     return [path for part in ("unit_files", "scripts", "environment_files") for path in found[part]]
 
 
@@ -116,7 +116,7 @@ def script_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return a service that an init script or an upstart job starts.
 
-    Not every script's status reports the truth (0.8's answers 0 for a stopped server): a process has to be there too.
+    A process must exist too, because a script's status is unreliable: 0.8's exits with 0 for a stopped server.
     """
     candidates = ["/etc/init.d/" + name, "/etc/init/" + name + ".conf"]
     scripts = [path for path in candidates if os.path.exists(root + path)]
@@ -168,7 +168,7 @@ def runit_service(name, processes, run, root=""):
 
 def belongs(process, found, root=""):
     # type: (Dict[str, Any], Dict[str, Any], str) -> bool
-    """Return whether a process is one of a service: its main process, or in the control group of its unit."""
+    """Return whether a process is the service's main process or in its unit's control group."""
     return process["pid"] == found["pid"] or found["unit"] in procfs.units(process["pid"], root + "/proc")
 
 
@@ -220,7 +220,7 @@ def _script_process(name, text, processes, run, root):
 
 def _pid_files(name, text):
     # type: (str, str) -> List[str]
-    """Return where a script may keep its pid: what it says, and where 0.7 and 0.8 do."""
+    """Return the candidate PID files: those in the script, and those of InfluxDB 0.7 and 0.8."""
     stated = re.findall(r"^\s*pidfile=[\"']?(/[^\s\"'$]+)", text, re.IGNORECASE | re.MULTILINE)
     return stated + ["/var/run/{0}.pid".format(name), "/opt/{0}/shared/{0}.pid".format(name)]
 

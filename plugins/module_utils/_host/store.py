@@ -120,7 +120,7 @@ def _locked(descriptor):
 
 
 class Log(object):
-    """The file that gets what the programs of a swap print."""
+    """The log file for the output of a swap's commands."""
 
     def __init__(self, path):
         # type: (str) -> None
@@ -132,7 +132,7 @@ class Log(object):
 
     def text(self, position):
         # type: (int) -> str
-        """What was printed since."""
+        """Return the output since a position."""
         with open(self.path, "rb") as source:
             source.seek(position)
             return native(source.read().decode("utf-8", "replace"))

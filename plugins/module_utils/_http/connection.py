@@ -22,7 +22,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# Where the text of a TLS failure tells more than that there was one. Python 2.7 and 3.6 do not tell expired from untrusted.
+# TLS errors with a known cause. Python 2.7 and 3.6 do not distinguish expired from untrusted certificates.
 TLS_FAILURES = (
     (
         r"doesn't match|mismatch",
@@ -96,7 +96,7 @@ def base_url(params):
 
 def address(host):
     # type: (str) -> str
-    """A host as it stands in a URL: IPv6 addresses in brackets."""
+    """Format a host for a URL, with brackets around an IPv6 address."""
     return "[{0}]".format(host) if ":" in host and not host.startswith("[") else host
 
 

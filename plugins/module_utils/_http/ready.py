@@ -45,9 +45,9 @@ PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.D
 
 def plain_version(text):
     # type: (Optional[str]) -> str
-    """1.4.3 of "1.4.3", "v1.4.3", "CouchDB/1.4.3 (Erlang OTP/25)" and 0.8's "InfluxDB v1.4.3 (git: 0a1b2c3) (leveldb: 1.15)".
+    """Extract 1.4.3 from "v1.4.3", "CouchDB/1.4.3 (Erlang OTP/25)" or "InfluxDB v1.4.3 (git: 0a1b2c3) (leveldb: 1.15)".
 
-    Of two numbers that InfluxDB Enterprise writes, the one that names the release.
+    For InfluxDB Enterprise, which reports two versions, return the Enterprise version.
     """
     found = re.search(r"(?:^|[\s/])v?(\d+(?:\.\d+)+[^\s()]*)", text or "")
     return number(found.group(1) if found else text or "").strip()
@@ -62,7 +62,7 @@ def describe(answer):
 
 def in_body(body, field):
     # type: (bytes, str) -> str
-    """The text at a path of keys in a JSON object, "" where there is none."""
+    """Return the string at a path of keys in a JSON object, or ""."""
     try:
         found = json.loads(body.decode("utf-8"))
         for name in field.split("."):
@@ -125,7 +125,7 @@ class Probe(object):
         # type: (HTTPConnection) -> Answer
         connection.request("GET", self._target, headers={"Connection": "close"})
         response = connection.getresponse()
-        if response.version < 10:  # Python 2.7 takes any text for the body of an answer of HTTP 0.9
+        if response.version < 10:  # Python 2.7 accepts any text as an HTTP 0.9 response
             raise HTTPException("not an answer of HTTP")
         in_body_of = self._field if response.status != 401 else None
         said = in_body(response.read(BODY_LIMIT), in_body_of) if in_body_of else response.getheader(self._header)
@@ -166,7 +166,7 @@ class Probe(object):
 
 def own_certificate(path):
     # type: (str) -> bytes
-    """The first certificate of a PEM file (the key may stand before it, intermediates after it)."""
+    """Return the first certificate of a PEM file, which may also contain the key and intermediates."""
     with open(path) as source:
         found = PEM.search(source.read())
     if not found:

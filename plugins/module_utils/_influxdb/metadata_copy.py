@@ -34,13 +34,13 @@ PLACEHOLDER = u"dbfleet_placeholder"
 """Every new database gets a default retention policy. Dropping that one is the only way to have none."""
 WRITE_LIMITS_SINCE = [1, 12]
 NONE = "NO PRIVILEGES"
-"""What SHOW GRANTS says of a database on which everything was revoked."""
+"""The SHOW GRANTS entry for a database after all privileges were revoked."""
 
 
 def copy_metadata(params, client, check_mode):
     # type: (Found, Any, bool) -> Found
     """Return the result of influxdb_metadata."""
-    # Python 2.7 hands over bytes, which are not equal to the text that the server sends.
+    # Python 2.7 passes bytes, which do not compare equal to the server's text.
     wanted, passwords = container_to_text(params["metadata"]), container_to_text(params["passwords"])
     existing = read_metadata(client)
     plan = Plan(existing, params["replication"], passwords)

@@ -23,7 +23,7 @@ TIME = re.compile(r"^(\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:[Zz]|
 
 def parse_time(text):
     # type: (str) -> int
-    """Nanoseconds since 1970 of an RFC3339 time. Exact, which floating point is not; years before 1900 included."""
+    """Convert an RFC3339 time to nanoseconds since 1970, without rounding. Supports years before 1900."""
     try:
         moment, fraction, sign, hours, minutes = TIME.findall(text)[0]
         seconds = int((datetime.datetime.strptime(moment.upper(), "%Y-%m-%dT%H:%M:%S") - EPOCH).total_seconds())
@@ -38,7 +38,7 @@ def parse_time(text):
 
 def format_time(nanoseconds):
     # type: (int) -> str
-    """RFC3339 in UTC, with a fraction only where there is one."""
+    """Format a time as RFC3339 in UTC, omitting a zero fraction."""
     seconds, fraction = divmod(nanoseconds, BILLION)
     text = (EPOCH + datetime.timedelta(seconds=seconds)).isoformat()
     return text + (".{0:09d}".format(fraction).rstrip("0") if fraction else "") + "Z"

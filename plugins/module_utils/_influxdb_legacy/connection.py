@@ -30,7 +30,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def connect(params):
     # type: (Dict[str, Any]) -> Client
-    """A client from the module's parameters; nothing is sent yet."""
+    """Build a client from the module's parameters, without sending a request."""
     return Client(Transport(params))
 
 

@@ -82,13 +82,13 @@ def together(names, homes):
 
 def bucket_list(databases, spans, length, since, until):
     # type: (List[str], List[Tuple[Optional[str], int, int]], int, Optional[int], int) -> List[Dict[str, Any]]
-    """The buckets with shards, in order of time: database, start (None for no limit) and end (the first time after it)."""
+    """Return the buckets that have shards, in time order: database, start (None for no limit) and end (exclusive)."""
     found = {
         (end, start, database)
         for database in databases
         for start, end in _ranges([span[1:] for span in spans if span[0] in (None, database)], length, since, until)
     }
-    # None is equal to no number and, since Python 3, not comparable with one
+    # Python 3 cannot sort None with numbers
     ordered = sorted(found, key=lambda one: (one[0], one[2]))
     return [{"database": database, "start": start, "end": end} for end, start, database in ordered]
 
@@ -149,7 +149,7 @@ def pieces(bucket, spans):
 
 def count(client, bucket, columns, homes):
     # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
-    """{series: {column: number of values that are not null}} of a bucket, without zeros. columns: by series; homes: their spaces."""
+    """Return a bucket's {series: {column: non-null values}}, without zeros. homes: {series: shard space}."""
     apart = homes.get(bucket["database"], {})
     counts = {}  # type: Dict[str, Dict[str, int]]
     for column in sorted({column for series in columns for column in columns[series]}):

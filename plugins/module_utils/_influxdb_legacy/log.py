@@ -80,7 +80,7 @@ class MigrationLog(object):
 
     def update(self):
         # type: () -> None
-        """Read what was added. A file that became shorter is a new one."""
+        """Read the new lines. A file that has shrunk was replaced."""
         try:
             with io.open(os_path(self.path), "rb") as stream:
                 self.exists = True

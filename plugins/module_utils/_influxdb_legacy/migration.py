@@ -41,7 +41,7 @@ OPTIONS = dict(
 
 RELEASES = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
-"""Seconds until the log has to show the beginning of a migration that the server has accepted."""
+"""Seconds within which an accepted migration must appear in the log."""
 SHOWN = 5
 
 MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
@@ -146,7 +146,7 @@ class Migration(object):
 
     def wait(self, limit):
         # type: (float) -> None
-        """Until all shards are marked and the server is idle."""
+        """Wait until all shards are marked and the server is idle."""
         deadline = self._clock() + limit
         while not self._is_over():
             left = deadline - self._clock()

@@ -44,7 +44,7 @@ EVERYTHING = Shape(False, (), False)
 
 def parts_of(regex):
     # type: (str) -> Tuple[str, bool]
-    """The expression as the server compiles it, and whether it ignores case."""
+    """Return the pattern that the server compiles, and whether it ignores case."""
     text = to_text(regex)
     if not text.startswith(u"/"):
         return text, False
@@ -126,7 +126,7 @@ def shape(regex):
 
 def _tokens(pattern, ignore_case):
     # type: (str, bool) -> Tuple[List[str], List[Any]]
-    """The kinds of the parts (set, gap, start, end), and the code points of the sets."""
+    """Return the token types (set, gap, start, end), and the code points of the sets."""
     kinds = []  # type: List[str]
     sets = []  # type: List[Any]
     position = 0

@@ -49,7 +49,7 @@ NAMES = (
     ("replication_factor", "replicationFactor"),
     ("split", "split"),
 )
-"""Our names of the fields, and the server's."""
+"""The module's field names and the server's."""
 VALUES = tuple(name for name, _server in NAMES[2:])
 DEFAULTS = {"retention_policy": "inf", "shard_duration": "7d", "replication_factor": 1, "split": 1}  # type: Dict[str, Any]
 
@@ -128,7 +128,7 @@ def _understood(function, text):
 
 
 class ShardSpace(object):
-    """The shard space of one name, the same in each of some databases of one server."""
+    """A named shard space, managed identically in several databases."""
 
     def __init__(self, client, databases, name):
         # type: (Any, List[str], str) -> None
@@ -286,7 +286,7 @@ def _refuse_unknown(databases, database):
 
 def read_spaces(client, database, data_age):
     # type: (Any, Optional[str], Optional[str]) -> Dict[str, Any]
-    """The spaces of one database, or of all, and the findings about them."""
+    """Return the spaces of one database or of all, and their findings."""
     require_legacy(client.version(), HAS_SPACES)
     databases = client.databases()
     if database is not None:
@@ -298,7 +298,7 @@ def read_spaces(client, database, data_age):
 
 def ordered(found):
     # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
-    """The spaces with our names; databases by name, and those of one as the server evaluates them."""
+    """Return the spaces with the module's field names, sorted by database and then in evaluation order."""
     return sorted((from_server(one) for one in found), key=lambda space: to_text(space["database"]))
 
 

@@ -57,12 +57,12 @@ class Storage(object):
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]
-        """The shards of 0.7 in order of their numbers. marked: the marker is there, with what the server writes to it."""
+        """Return the 0.7 shards, sorted by id. marked: the shard has a valid MIGRATED file."""
         return [dict(_shard(path), marked=_is_marked(path)) for path in self._shards(OLD)]
 
     def marks(self):
         # type: () -> Dict[str, bool]
-        """Which of the shards of 0.7 are marked."""
+        """Return whether each 0.7 shard is marked as migrated."""
         return {path_text(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
 
     def new_shards(self):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What influxdb_trial does: refuse, start, follow or remove a trial."""
+"""Validates, starts, polls and removes a trial for influxdb_trial."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -62,7 +62,7 @@ def fixed(replaced, files, mounts):
 
 def mount_points(path):
     # type: (str) -> List[str]
-    """Return what is mounted, files too; proc(5) writes blanks and the like as octal numbers."""
+    """Return all mount points, including files. proc(5) escapes whitespace in octal."""
     with io.open(path, encoding="utf-8", errors="replace") as stream:
         points = [line.split(" ")[4] for line in stream if line.count(" ") > 4]
     return [re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), point) for point in points]

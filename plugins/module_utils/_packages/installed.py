@@ -30,14 +30,14 @@ RPM_FORMAT = RPM_VERSION + "\\n%{ARCH}\\n"
 
 def architecture(run):
     # type: (Callable[[List[str]], Any]) -> str
-    """Return the architecture as the package manager calls it, or else as the kernel does."""
+    """Return the package manager's architecture name, or else the kernel's."""
     answer = run(["dpkg", "--print-architecture"])
     return answer.out.strip() if answer.rc == 0 else platform.machine()
 
 
 def package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return the package as the node's package manager knows it; where both are there, the one that has it installed."""
+    """Describe a package. If both dpkg and rpm exist, use the one that installed it."""
     answers = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
     installed = [found for found in answers if found["installed"]]
     return (installed or answers or [_package("none", name)])[0]
@@ -58,7 +58,7 @@ def unprotected_conffiles(packages, state_dir, run, root=""):
 
 def dpkg_package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Optional[Dict[str, Any]]
-    """Return the package as dpkg knows it, or None without dpkg."""
+    """Return dpkg's record of a package, or None without dpkg."""
     answer = run(["dpkg-query", "-W", "-f", DPKG_FORMAT, name])
     if answer.rc == 127:
         return None
@@ -70,14 +70,14 @@ def dpkg_package(name, run, root=""):
 
 def dpkg_conffiles(text, root=""):
     # type: (str, str) -> List[Dict[str, Any]]
-    """Return the configuration files with whether they differ from the packaged ones; None if that cannot be told."""
+    """Return the configuration files and whether each is modified (None if unknown)."""
     fields = [line.split() for line in text.splitlines() if line.strip().startswith("/")]
     return [{"path": line[0], "modified": _modified(root + line[0], line[1])} for line in fields if line[-1] != "obsolete"]
 
 
 def rpm_package(name, run):
     # type: (str, Callable[[List[str]], Any]) -> Optional[Dict[str, Any]]
-    """Return the package as rpm knows it, or None without rpm."""
+    """Return rpm's record of a package, or None without rpm."""
     answer = run(["rpm", "-q", "--qf", RPM_FORMAT, name])
     if answer.rc == 127:
         return None
@@ -91,7 +91,7 @@ def rpm_package(name, run):
 
 def rpm_conffiles(paths, checked):
     # type: (List[str], str) -> List[Dict[str, Any]]
-    """Return the configuration files of an rpm; checked is what rpm -V prints: nothing for a file that is as packaged."""
+    """Return an rpm's configuration files. checked: the output of rpm -V, which lists only modified files."""
     flags = {line.split()[-1]: line.split()[0] for line in checked.splitlines() if "/" in line}
     states = [(path, flags.get(path, "")) for path in paths if path.startswith("/")]
     return [{"path": path, "modified": None if flag == "missing" else "5" in flag} for path, flag in states]

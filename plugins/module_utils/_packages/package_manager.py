@@ -19,12 +19,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Installed = collections.namedtuple("Installed", ["version", "intact"])
-"""version: "" where the package does not exist; intact: False after an installation that was interrupted or failed."""
+"""version: "" if the package is not installed; intact: False after an interrupted or failed installation."""
 
 Fields = collections.namedtuple("Fields", ["name", "version"])
 
 LEFT_BESIDE = (".dpkg-dist", ".dpkg-new", ".dpkg-old", ".rpmnew", ".rpmsave", ".rpmorig")
-"""Suffixes of the files that they leave beside an edited configuration file."""
+"""Suffixes of the files that dpkg and rpm leave beside an edited configuration file."""
 DISPENSABLE = tuple("/usr/share/" + name for name in ("doc", "man", "info", "locale", "licenses", "lintian"))
 """Directories that minimal systems exclude (path-exclude in dpkg.cfg, tsflags=nodocs in yum)."""
 TAIL = 30
@@ -34,7 +34,7 @@ LOCK_PAUSE = 2.0
 
 
 class PackageManager(object):
-    """install(argv) -> (exit code, or None if it did not end, what it printed)."""
+    """install(argv) returns the exit code (None after a timeout) and the output."""
 
     program = ""
 

@@ -23,10 +23,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def offered(wanted, packages):
     # type: (staging.Wanted, Any) -> Dict[str, Any]
-    """Return what the repositories' package says of itself, in the form of fleet_package; sizes are bytes.
+    """Return the metadata of a repository package in the format of fleet_package. Sizes are bytes.
 
-    The package is fetched into a temporary directory of the system, which is removed again. Raises FleetError if the
-    repositories do not offer it, or it is not what it should be.
+    The package is downloaded to a temporary directory. Raises FleetError if it is unavailable or fails verification.
     """
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:

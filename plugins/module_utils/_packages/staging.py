@@ -37,7 +37,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
-"""version: upstream (1.3.9), the number of a version or a package's (1.3.9-1); sha256: of a package that somebody published, or None."""
+"""version: the upstream version (1.3.9) or the package version (1.3.9-1); sha256: the published digest, or None."""
 
 TEMPORARY = ".package-"
 KEEPS_EDITS = "keeps_edits"
@@ -59,7 +59,7 @@ def wanted_here(name, version, arch=None, digest=None, run=run_command, binary=N
 
 def unpack(path, directory, binary=None):
     # type: (str, str, Optional[str]) -> None
-    """Unpack a package's files into a directory, in place of what a run that was killed may have left there."""
+    """Unpack a package into a directory, replacing any leftovers of a killed run."""
     shutil.rmtree(directory, ignore_errors=True)
     os.mkdir(directory, 0o700)
     if binary and path.endswith(Archives.ending):
@@ -70,9 +70,9 @@ def unpack(path, directory, binary=None):
 
 def obtain(sources, wanted, dest, packages, check_mode=False):
     # type: (List[Any], Wanted, str, Any, bool) -> Dict[str, Any]
-    """Return the package kept in dest, taken from the first source that has it if it does not exist already.
+    """Return the package staged in dest, fetching it from the first available source if necessary.
 
-    Raises FleetError (reason no-rollback-package, tried: source -> why not) where none has it.
+    Raises FleetError with the reason no-rollback-package and each source's error in tried.
     """
     kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms))
     if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
@@ -124,7 +124,7 @@ def take(source, wanted, dest, packages):
     """Fetch a package into dest, verify it and write its record beside it."""
     source.look(wanted, dest)
     lock.private_dir(dest)
-    for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # by a run that was killed
+    for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # left by a killed run
         shutil.rmtree(left)
     directory = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
     try:
@@ -158,7 +158,7 @@ def prove(path, wanted, packages):
 
 def require_digest(path, expected):
     # type: (str, Optional[str]) -> None
-    """Raise FleetError if a file is not the one that was published; expected is None if that is not known."""
+    """Raise FleetError if a file's SHA-256 differs from expected, unless that is None."""
     found = sha256(path)
     if expected and found != expected:
         raise FleetError("{0} has the sha256 {1}".format(path, found), expected, "get the file again")
@@ -177,7 +177,7 @@ def matches(record, wanted):
 
 def _read_note(path):
     # type: (str) -> Dict[str, Any]
-    """Return the note beside a package, or an empty dict where a power cut left none that can be read."""
+    """Return the record beside a package, or {} if it is unreadable, as after a power failure."""
     try:
         with io.open(path, encoding="utf-8") as stream:
             return json.load(stream)
@@ -251,7 +251,7 @@ class Cache(File):
 
 
 class Repository(object):
-    """The repositories that the node itself is set up to use."""
+    """The node's configured repositories."""
 
     name = result = "repository"
 
@@ -281,7 +281,7 @@ class Repository(object):
 
 
 class Installed(object):
-    """The installed files themselves, packed again; edited and deleted configuration files get substitutes."""
+    """A package rebuilt from the installed files. Edited and deleted configuration files get substitutes."""
 
     name = "installed"
     result = "rebuilt"
@@ -311,7 +311,7 @@ class Installed(object):
 
 def compare(packed, files):
     # type: (Dict[str, str], List[Tuple[str, str]]) -> None
-    """Raise FleetError unless the package holds every installed file, the program among them, byte for byte."""
+    """Raise FleetError unless the package contains every installed file, byte for byte."""
     regular = {path: source for path, source in files if os.path.isfile(source) and not os.path.islink(source)}
     wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if sha256(regular[path]) != packed[path]]
     if wrong:

@@ -228,7 +228,7 @@ def _literal(path):
 
 
 class Starting(object):
-    """A service between its start and its first answer. job: the launched start, None if the service ran already."""
+    """A service between its start and its first response. job: the start command, or None if it was already running."""
 
     def __init__(self, node, job):
         # type: (Node, Any) -> None

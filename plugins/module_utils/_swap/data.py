@@ -25,11 +25,11 @@ class DataChange(object):
 
     def refuse(self):
         # type: () -> None
-        """Raise FleetError for what is bound to fail. Nothing is changed yet."""
+        """Raise FleetError if perform() cannot succeed. Called before any change."""
 
     def refuse_undo(self):
         # type: () -> None
-        """Raise FleetError if undo is bound to fail. Nothing is changed yet."""
+        """Raise FleetError if undo() cannot succeed. Called before any change."""
 
     def refuse_stale(self):
         # type: () -> None

@@ -106,7 +106,7 @@ class Forward(object):
 
     def _copies_are_outdated(self):
         # type: () -> bool
-        if self.copies.is_partly_restored() or self.site.has_new_data():  # a rollback was killed that still needs them
+        if self.copies.is_partly_restored() or self.site.has_new_data():  # an interrupted rollback still needs them
             return False
         old = self.copies.before()["package"]["version"]
         at_start = self.look.installed == Installed(old, True)
@@ -266,7 +266,7 @@ class Swap(object):
         forward = Forward(self.site, self.journal, self.look)
         try:
             forward.run()
-        except Exception as error:  # whatever it is, a node is not left half-way
+        except Exception as error:  # no error may leave the node half upgraded
             self._failed(error, forward)
         else:
             self._end("swapped")

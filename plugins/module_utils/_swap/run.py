@@ -185,7 +185,7 @@ class Call(object):
         deadline = self.node.clock() + wait
         while True:
             over = self.store.lock.is_free() or self.node.clock() >= deadline
-            record = self.store.read()  # after the inspect the lock: a process that is gone has written its last
+            record = self.store.read()  # read after the lock check, because an exited process has written its final record
             ours = record.get("run") == run
             if ours and record["finished"]:
                 return self._ended(record)
@@ -209,7 +209,7 @@ def _ended_in(former):
 
 def detach(action, log):
     # type: (Callable[[], None], str) -> None
-    """Run action in a process without parent, terminal or open files of the caller; what it prints goes to log."""
+    """Run action in a daemon process, without the caller's terminal or open files. Its output goes to log."""
     child = os.fork()
     if child:
         os.waitpid(child, 0)

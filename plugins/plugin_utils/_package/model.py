@@ -17,8 +17,8 @@ AGAIN = "Download the package again and compare its checksum with the vendor's"
 class Package:
     """The metadata of a package file.
 
-    version is package_version without what the packager adds: 1.4.3 for 1.4.3-1. Sizes are bytes; files are absolute paths.
-    manager is dpkg or rpm, or installer where the file installs itself; system, of an installer, is the system that it is made for.
+    version is the upstream part of package_version: 1.4.3 for 1.4.3-1. Sizes are bytes, and files are absolute paths. manager is dpkg,
+    rpm, archive, or installer for a self-installing file, whose platform is system.
     """
 
     path: str

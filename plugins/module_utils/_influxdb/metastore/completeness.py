@@ -28,7 +28,7 @@ try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Shard = Tuple[str, str, int]
-    """Database, policy and number."""
+    """Database, policy and shard id."""
     Facts = Dict[Tuple[str, ...], Dict[str, Any]]
     """The properties of each object, by its kind and names."""
 except ImportError:  # Python 2.7 on the node has no typing
@@ -183,6 +183,6 @@ def unknown_on_disk(on_disk, metastore):
 
 def unknown_to_backup(expected, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
-    """The shards that the server lists and the metastore does not know."""
+    """List the server's shards that the metastore lacks."""
     missing = expected - shards_of(metastore)
     return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is missing".format(shard) for shard in sorted(missing)]

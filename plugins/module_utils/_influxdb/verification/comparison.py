@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects what a comparison by query finds, for every InfluxDB version."""
+"""Collects the results of a comparison by query, for every InfluxDB version."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -33,7 +33,7 @@ def check_options(params):
 
 def alternating(items):
     # type: (List[Any]) -> List[Any]
-    """Last, first, last but one, second and so on: a budget that ends early has then seen both ends."""
+    """Order items alternately from the end and the start, so that a limited budget covers both."""
     half = (len(items) + 1) // 2
     newest, oldest = items[::-1][:half], items[: len(items) - half]
     mixed = [item for pair in zip(newest, oldest) for item in pair]
@@ -42,7 +42,7 @@ def alternating(items):
 
 def uncovered(covered, parts, noun):
     # type: (int, int, str) -> List[str]
-    """Describe the gap of a fingerprint that has only its totals to show it."""
+    """Describe what a fingerprint omits, based on its totals."""
     return [u"{0} of {1}: not in the baseline".format(parts - covered, plural(parts, noun))] if covered < parts else []
 
 

@@ -79,7 +79,7 @@ def fingerprint(params, client, clock):
     # type: (Dict[str, Any], Any, Any) -> Dict[str, Any]
     """Return the result of influxdb_fingerprint. clock: seconds since 1970."""
     check_options(params)
-    # Python 2.7 hands over bytes, which are not equal to the text that the server sends
+    # Python 2.7 passes bytes, which do not compare equal to the server's text.
     params = container_to_text(params)
     baseline, started = params["baseline"], clock()
     if baseline is None:
@@ -194,14 +194,14 @@ def check_baseline(baseline):
 
 def read_user_metadata(client):
     # type: (Any) -> Dict[str, Any]
-    """The metadata without the database that the server keeps for itself."""
+    """Return the metadata without the _internal database."""
     metadata = read_metadata(client)
     return dict(metadata, databases=[db for db in metadata["databases"] if db["name"] != INTERNAL])
 
 
 def _finished(found, level, now, parts):
     # type: (Dict[str, Any], str, float, int) -> Dict[str, Any]
-    """The fingerprint. parts: how many shard groups, or databases at the level series, there were to count."""
+    """Complete a fingerprint. parts: the total number of shard groups, or of databases at the level series."""
     body = dict(found, schema=SCHEMA, level=level)
     text = json.dumps(body, sort_keys=True, separators=(",", ":"))
     return dict(
@@ -226,7 +226,7 @@ def _metadata_totals(metadata):
 
 def _counted(found, level, parts):
     # type: (Dict[str, Any], str, int) -> Dict[str, int]
-    """The totals of what the level counts; of what it does not count there are none."""
+    """Return the totals that the level covers."""
     if level == "points":
         counts = [(b["database"], name, sum(b["counts"][name].values())) for b in found["buckets"] for name in b["counts"]]
         things, covered = "values", found["buckets"]

@@ -38,7 +38,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def shard_groups(shards, ends):
     # type: (List[Dict[str, Any]], int) -> List[Dict[str, Any]]
-    """The time ranges to count, each once however many shards share it, in the order of time."""
+    """Return the distinct time ranges of the shards, in time order."""
     groups = {}
     for shard in shards:
         if shard["database"] != INTERNAL and _in_range(shard) and parse_time(shard["start"]) < ends:
@@ -84,15 +84,16 @@ def _unreadable(contents, shards, groups):
 
 
 class Contents(object):
-    """The measurements of each database, asked once, and what to count of them.
+    """A cache of each database's measurements and the fields to count.
 
-    count(*) came with 1.0 (influxdata/influxdb#5750). It goes by measurement, as one query for all would have a column for every field of
-    every measurement. Older releases have to be told the fields. They list those of the whole database, whereas later ones list those of
-    the default policy only (observed), unless that policy has no shard group: 0.11 to 0.13 then list nothing.
+    count(*) needs 1.0 (influxdata/influxdb#5750). It runs per measurement, because a single query would return a column for every field
+    of every measurement. Older versions need the field names, and list them for the whole database; later ones list only the default
+    policy's (observed). If that policy has no shard group, 0.11 to 0.13 list nothing.
 
-    earliest: the first time that the server counts. Of a range that begins before it, 0.10 counts nothing at all (observed).
-    may_lack: whether counts may lack something that is there. A data node of InfluxDB Cluster leaves out fields, now and then, where one of
-    the others that it asks has no point of that time (1.8.11-c1.2.0, query.Iterators.coerce, and observed).
+    earliest: the first time that the server can count. 0.10 returns nothing for a range that starts before it (observed).
+
+    may_lack: whether counts may be incomplete. An InfluxDB Cluster data node sometimes omits fields if a peer has no point in the range
+    (observed with 1.8.11-c1.2.0; query.Iterators.coerce).
     """
 
     def __init__(self, client):
@@ -110,22 +111,22 @@ class Contents(object):
 
     def of(self, database):
         # type: (str) -> Dict[str, Optional[List[str]]]
-        """{measurement: its fields, None for all that there are}."""
+        """Return {measurement: fields}. None stands for all fields."""
         if database not in self._known:
             self._known[database] = (self._fields if self._by_field else self._measurements)(database)
         return self._known[database]
 
     def hidden(self, database):
         # type: (str) -> bool
-        """Whether there may be more than the server tells."""
+        """Return whether the database may have fields that the server does not list."""
         return self._hides and not self.of(database)
 
     def repeated(self, database, policy):
         # type: (str, str) -> List[Tuple[str, str, int]]
-        """The series that the server counts more than once: measurement, how the condition goes on that only this series meets, how often.
+        """Return measurement, WHERE condition and multiplicity of each series that the server counts more than once.
 
-        Where several shards want a new series at once, as they do at a start, 0.12 and 0.13 may put it into their index for each of them
-        (observed, and fixed in 1.0). Two first rows of one time give it away, as no series has two values of one time.
+        If several shards create a series concurrently, as at startup, 0.12 and 0.13 may index it once per shard (observed; fixed in
+        1.0). Two first rows with the same time reveal this, because a series has one value per time.
         """
         place = (database, policy)
         if place not in self._repeated:
@@ -189,7 +190,7 @@ def count_bucket(client, contents, bucket, ends):
 
 def recount_bucket(client, contents, bucket, ends):
     # type: (Any, Contents, Dict[str, Any], int) -> Dict[str, Dict[str, int]]
-    """Count a baseline's bucket again. A cluster that reports less is asked for whole rows, which is slower but complete."""
+    """Recount a baseline's bucket. If a cluster reports less, query whole rows, which is slower but complete."""
     counts = count_bucket(client, contents, bucket, ends)
     for name, before in bucket["counts"].items():
         if contents.may_lack and any(counts.get(name, {}).get(field, 0) < before[field] for field in before):
@@ -257,9 +258,9 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
 
 def _names_of(measurement, there):
     # type: (str, Iterable[str]) -> List[str]
-    """What a measurement is called there, by a release that reads names in another way.
+    """Return a measurement's names in a fingerprint from a version that parses names differently.
 
-    Once they were started again, releases before 0.13 call "a,b" and "a,c" "a\\" (influxdata/influxdb#6496).
+    After a restart, versions before 0.13 report both "a,b" and "a,c" as "a\\" (influxdata/influxdb#6496).
     """
     if measurement in there:
         return [measurement]

@@ -34,7 +34,7 @@ SAMPLED = 20
 
 def take_samples(client, buckets, most, until):
     # type: (Any, List[Dict[str, Any]], int, str) -> Iterator[Dict[str, Any]]
-    """The values of some series, out of measurements and time ranges that are evenly chosen among all that were counted."""
+    """Sample series evenly from the counted measurements and time ranges."""
     found = [(bucket, measurement) for bucket in buckets for measurement in sorted(bucket["counts"])]
     for bucket, measurement in found[:: -(-len(found) // most)] if found else []:
         sample = dict({key: bucket[key] for key in BUCKET + ("expiry",)}, measurement=measurement, tags={})  # type: Dict[str, Any]
@@ -45,12 +45,12 @@ def take_samples(client, buckets, most, until):
 
 def sampled(client, sample, until):
     # type: (Any, Dict[str, Any], str) -> Dict[str, Any]
-    """The sample with a checksum of the first values of its series."""
+    """Return the sample with a checksum of its series' first values."""
     digest = hashlib.sha256()
     selection = Selection.of(sample, sample["measurement"], parse_time(until))
     text = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), only(sample["tags"]), SAMPLED)
     for row in client.stream(text, database=sample["database"]):
-        # A field that only others have is null.
+        # A field that only other series have is null.
         digest.update(to_bytes(json.dumps({name: row[name] for name in row if row[name] is not None}, sort_keys=True)))
     return dict(sample, values=digest.hexdigest())
 

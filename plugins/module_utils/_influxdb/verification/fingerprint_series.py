@@ -67,7 +67,7 @@ def _listed(client, database, statements):
 
 def measurement_of(key):
     # type: (str) -> str
-    """The measurement of a series key: all before the first comma that is not escaped."""
+    """Return the measurement of a series key, which ends at the first unescaped comma."""
     measurement = re.sub(r"(?s)^((?:\\.|[^,\\])*),.*", r"\1", key)
     return re.sub(r"\\([, ])", r"\1", measurement)
 

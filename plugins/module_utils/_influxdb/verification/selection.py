@@ -21,11 +21,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 QUERY_LENGTH = 3000
-"""Characters after which a query gets no further statement: it is sent as a URL, and what stands between may cut long ones."""
+"""Length after which no statement is added to a query. It is sent in the URL, which proxies may truncate."""
 
 FIRST_TIME = -(2**63)
-"""The server knows no earlier time. Of the shard group around it, in September 1677, one and the same server finds points in some queries
-and not in others, and differently after a restart (observed), so that it is not counted."""
+"""The server's minimum time. Its shard group (September 1677) is not counted, because results vary between queries and restarts
+(observed).
+"""
 LAST_TIME = 2**63 - 2
 
 BUCKET = ("database", "policy", "start", "end")
@@ -42,13 +43,13 @@ def bucket_key(bucket):
 
 def expired(bucket, now):
     # type: (Dict[str, Any], float) -> bool
-    """Say whether retention may have removed a bucket. now: seconds since 1970."""
+    """Return whether retention may have removed a bucket. now: seconds since 1970."""
     return bucket["expiry"] is not None and parse_time(bucket["expiry"]) <= now * BILLION
 
 
 def describe(place, field):
     # type: (Tuple[str, ...], str) -> str
-    """Name a field for people. place: a bucket's key and a measurement."""
+    """Describe a field for a message. place: a bucket's key and a measurement."""
     return u'Database "{0}", policy "{1}", measurement "{4}", field "{field}", from {2} to {3}'.format(*place, field=field)
 
 

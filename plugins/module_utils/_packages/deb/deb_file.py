@@ -32,7 +32,7 @@ def members(path):
 
 def _each_member(path, look):
     # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
-    """Have each member of a package inspected, to its very end."""
+    """Call a function for each member, and read the package to its end."""
     # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
         ["dpkg-deb", "--fsys-tarfile", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
@@ -69,7 +69,7 @@ def _absolute(name):
 
 def contents(path, wanted):
     # type: (str, List[str]) -> Tuple[List[str], Dict[str, str]]
-    """Return the absolute paths of all files in a package, and the texts of those that are wanted; links have none."""
+    """Return the absolute paths of a package's files, and the text of the wanted regular files."""
     paths = []  # type: List[str]
     found = {}  # type: Dict[str, str]
 

@@ -23,11 +23,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# dpkg inspects Depends when the files are in place already, and at the others before: so Depends is written as Pre-Depends here.
+# dpkg checks Depends only after unpacking, so the test package declares it as Pre-Depends.
 ASKED = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
-# With these it continues after the first problem, and reports them all. A dry run changes nothing whatever is forced.
+# The force options make dpkg report all problems instead of the first. A dry run still changes nothing.
 DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
-# dpkg notes a dry run in its log as if it were an installation.
+# dpkg would log a dry run as an installation.
 ONLY_ASK = ["--dry-run", "--log=/dev/null"]
 
 DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
@@ -82,7 +82,7 @@ def control_of(package):
 
 def problems_in(text, name):
     # type: (str, str) -> List[Dict[str, str]]
-    """Read what dpkg says of relations: " influxdb pre-depends on curl", and below it "  curl is not installed."."""
+    """Parse dpkg's unmet relations, such as " influxdb pre-depends on curl" followed by " curl is not installed."."""
     found = []  # type: List[Dict[str, str]]
     for line in text.splitlines():
         relation = re.match(r" {0} (?:pre-)?(depends on|conflicts with|breaks) (.*)".format(re.escape(name)), line)
@@ -95,9 +95,9 @@ def problems_in(text, name):
 
 def owners(package, searched, run):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, Any]]
-    """Return the other installed packages that hold files of this one, which dpkg does not overwrite. searched: what dpkg-query -S printed.
+    """Return the other packages that own files of this one. searched: the output of dpkg-query -S.
 
-    A package that says Replaces may overwrite them.
+    dpkg does not overwrite such files unless the package declares Replaces.
     """
     held = collections.OrderedDict()  # type: Dict[str, List[str]]
     allowed = re.findall(r"(?:^|,)\s*([^\s,(]+)", package["relations"].get("Replaces") or "")
@@ -111,7 +111,7 @@ def owners(package, searched, run):
 
 def diverted(files, searched):
     # type: (List[str], List[str]) -> List[Dict[str, str]]
-    """Return the files that dpkg puts elsewhere, as dpkg-divert told it; it prints from where and, in the next line, to where."""
+    """Return the diverted files. dpkg-query prints source and destination on consecutive lines."""
     ends = [match.groups() for match in map(DIVERSION.match, searched) if match]
     pairs = {source[1]: target[1] for source, target in zip(ends, ends[1:]) if (source[0], target[0]) == ("from", "to")}
     return [{"path": path, "to": pairs[path]} for path in sorted(pairs) if path in files]
@@ -119,7 +119,7 @@ def diverted(files, searched):
 
 def _owner(name, files, run):
     # type: (str, List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """needed: why dpkg would not remove it, "" where it would."""
+    """Describe a conflicting package. needed: why dpkg would refuse to remove it, or ""."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
     removal = run(["dpkg"] + ONLY_ASK + ["--remove", name])
     return {"name": name, "version": version, "files": files, "needed": failure_text(removal) if removal.rc else ""}

@@ -27,8 +27,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# --force-confold: a configuration file changed by the user is never asked about and never overwritten.
-# --force-downgrade: on by default, but dpkg.cfg can turn it off, and the rollback needs it.
+# --force-confold: keep edited configuration files without prompting.
+# --force-downgrade: on by default, but dpkg.cfg can turn it off, and a rollback needs it.
 INSTALL = ["dpkg", "--force-confold", "--force-downgrade", "--install"]
 
 
@@ -43,7 +43,7 @@ def parse_status(result):
 
 
 class Dpkg(PackageManager):
-    """The package manager of Debian and of what descends from it."""
+    """The package manager of Debian and its derivatives."""
 
     program = "dpkg"
 
@@ -77,7 +77,7 @@ class Dpkg(PackageManager):
 
     def changed_at(self, name):
         # type: (str) -> float
-        """When the package was last unpacked (epoch), 0.0 where that is not known."""
+        """Return the Unix time at which the package was last unpacked, or 0.0 if unknown."""
         for candidate in (name + ".list", name + ":amd64.list"):
             try:
                 return os.stat(os.path.join(self._info, candidate)).st_mtime
@@ -112,7 +112,7 @@ class Dpkg(PackageManager):
 
     def install(self, *paths):
         # type: (*str) -> None
-        """Install the files, in this order. A package that was on hold is so again: dpkg forgets that with the installation."""
+        """Install the files in order, and restore package holds, which dpkg clears."""
         names = [self.fields(path).name for path in paths]
         selections = self._run(["dpkg", "--get-selections"] + names).out.splitlines()
         held = [line for line in selections if line.endswith("hold")]
@@ -124,7 +124,7 @@ class Dpkg(PackageManager):
 
     def remove(self, names):
         # type: (List[str]) -> None
-        """Remove those of the packages that are there; their configuration stays."""
+        """Remove the packages if they are installed, keeping their configuration."""
         there = [name for name in names if self.installed(name).version]
         if there:
             self._change(["dpkg", "--remove"] + there, "remove", there)

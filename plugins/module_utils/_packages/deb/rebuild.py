@@ -32,7 +32,7 @@ CACHE = "/var/cache/apt/archives"
 RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
 """The relationship fields that can prevent an installation."""
 LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited")
-# Four bounded tries at most: a node without a way to its repositories must not wait for long.
+# At most four short attempts, so that unreachable repositories fail quickly.
 APT = ["-q", "-o", "Acquire::Retries=1", "-o", "Acquire::http::Timeout=20", "-o", "Acquire::https::Timeout=20"]
 
 
@@ -49,7 +49,7 @@ class Debs(object):
         self.cache = cache
         self.conffiles = DebConffiles(run, root)
 
-    # What a file holds
+    # Package files
 
     def fields(self, path):
         # type: (str) -> Dict[str, str]
@@ -63,12 +63,12 @@ class Debs(object):
 
     def file_name(self, record):
         # type: (Dict[str, Any]) -> str
-        """Return the usual name of a package file; the colon of an epoch is written as apt does."""
+        """Return the conventional file name, with an epoch's colon escaped as apt does."""
         return "{0}_{1}_{2}.deb".format(record["name"], record["version"].replace(":", "%3a"), record["arch"])
 
     def members(self, path):
         # type: (str) -> Dict[str, str]
-        """Return the regular files and hard links of a package: path -> sha256 (of a link: that of what it links to)."""
+        """Return the SHA-256 of each regular file and hard link, by path."""
         return deb_file.members(path)
 
     def unpack(self, path, directory):
@@ -97,22 +97,22 @@ class Debs(object):
             "conffiles": texts,
         }
 
-    # Where a node may have some
+    # Cache and repositories
 
     def cached(self, name):
         # type: (str) -> List[str]
-        """Return what apt keeps of its downloads of a package."""
+        """Return the package's files in apt's download cache."""
         return sorted(glob.glob(os.path.join(self.cache, name + "_*.deb")), reverse=True)
 
     def offered(self, name):
         # type: (str) -> List[str]
-        """Return the versions that the node's repositories offer."""
+        """Return the versions available in the node's repositories."""
         rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
         return [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")]
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
-        """Fetch a version that is offered, and return its path."""
+        """Download a version and return its path."""
         package = "{0}={1}".format(name, version)
         answer = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
         found = glob.glob(os.path.join(directory, "*.deb"))
@@ -120,20 +120,20 @@ class Debs(object):
             raise FleetError("apt-get download {0} failed: {1}".format(package, answer.err.strip()))
         return found[0]
 
-    # Rebuilt
+    # Rebuilding
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
-        """Return name, version and arch of a package that is installed as a whole."""
+        """Return name, version and arch of a fully installed package."""
         found = installed.dpkg_package(name, self.run, self.root)
-        # The first word is what apt is to do with it, such as hold.
+        # The first word is the selection state, such as hold.
         if not found or not (found["status"] or "").endswith(" ok installed"):
             raise FleetError("its dpkg status is {0}".format(found["status"] if found else "unknown"))
         return found
 
     def files(self, name):
         # type: (str) -> List[Tuple[str, str]]
-        """Return path in the package and path on disk of all that the package installed and that is there."""
+        """Return the package path and the disk path of each installed file that exists."""
         conffiles = self._conffiles(name)
         listed = listed_files(self.run(["dpkg-query", "-L", name]).out)
         obsolete = self.conffiles.obsolete(name)  # packed as ordinary files, they would be deleted by the next update
@@ -151,13 +151,13 @@ class Debs(object):
 
     def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
-        """Pack the files of an installed package again, with its own scripts, and return the package's path in directory."""
+        """Rebuild an installed package with its scripts, and return its path in directory."""
         tree, package = os.path.join(directory, "tree"), os.path.join(directory, "package.deb")
         os.mkdir(tree)
         copy_tree(files, tree)
         os.chmod(tree, 0o755)
         self._control(name, tree, [path for path, _source in files])
-        # gzip at its fastest: the node serves meanwhile, and every dpkg reads it.
+        # Every dpkg reads gzip. The fastest level limits the load on a serving node.
         answer = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
         if answer.rc != 0:
             raise FleetError("dpkg-deb could not build the package: {0}".format(answer.err.strip()))
@@ -180,7 +180,7 @@ class Debs(object):
 
     def _control(self, name, tree, present):
         # type: (str, str, List[str]) -> None
-        """Write DEBIAN/: the fields that dpkg knows, and the package's own scripts and lists."""
+        """Write DEBIAN/ with the control fields and the package's scripts and lists."""
         directory = os.path.join(tree, "DEBIAN")
         os.mkdir(directory)
         os.chmod(directory, 0o755)
@@ -201,7 +201,7 @@ def _lines(path):
 
 def control_fields(text):
     # type: (str) -> str
-    """Return the control file of a package from what dpkg-query -s prints, without what describes the installation."""
+    """Convert the output of dpkg-query -s to a control file, without the installation's status fields."""
     fields = re.split(r"\n(?=\S)", text.strip())
     return "".join(field + "\n" for field in fields if field.split(":", 1)[0] not in LEFT_OUT_OF_CONTROL)
 

@@ -25,7 +25,7 @@ TEST = ["rpm", "-U", "--test", "--oldpackage", "--replacepkgs", "--nodigest", "-
 NEEDED = re.compile(r"^\s+(\S+)(?: (.+))? is needed by (\(installed\) )?(\S+)$")
 CONFLICT = re.compile(r"^\s+(\S+)(?: .+?)? conflicts with (\(installed\) )?(\S+)$")
 OTHER_NAMES = {"shadow-utils": "shadow"}
-"""What SUSE calls a package that the vendors' packages know by Red Hat's name."""
+"""SUSE's names for the dependencies that vendors declare with Red Hat's names."""
 
 
 def obstacles(package, run):
@@ -42,7 +42,7 @@ def obstacles(package, run):
 
 def unmet(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
-    """Return each relation of the package that the node does not meet: an empty package with the same relations is shown to rpm."""
+    """Return the unmet relations, by testing an empty package that has them."""
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
         path = os.path.join(directory, "question.rpm")
@@ -63,7 +63,7 @@ def unmet(package, run):
 
 def problem(line):
     # type: (str) -> Dict[str, str]
-    """Read what rpm says of a relation; an empty dict where the line is about none."""
+    """Parse a line about an unmet relation. Return {} for any other line."""
     needed, conflict = NEEDED.match(line), CONFLICT.match(line)
     if needed:
         wanted = " ".join(part for part in needed.groups()[:2] if part)
@@ -84,7 +84,7 @@ def _is_met(name, package, run):
 
 def shared(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
-    """Return the other packages that hold files of this one, which rpm does not overwrite."""
+    """Return the other packages that own files of this one, which rpm does not overwrite."""
     there = [path for path in package["files"] if os.path.isfile(path)]
     names = set(run(["rpm", "-qf", "--qf", "%{NAME}\n"] + there).out.splitlines()) if there else set()
     others = sorted(name for name in names if name != package["name"] and " " not in name)

@@ -29,18 +29,18 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# --oldpackage: the rollback. --replacepkgs: an installation that was interrupted is done again.
-# --nodeps: node_install_info has asked before; here, a name that only some distributions know would keep the node from its old version.
-# --nodigest, --nosignature: the file was verified by its SHA-256, and new systems refuse the digests of old packages.
+# --oldpackage: for a rollback. --replacepkgs: repeats an interrupted installation.
+# --nodeps: node_install_info has checked them, and a distribution-specific name would block a rollback.
+# --nodigest, --nosignature: the SHA-256 is already verified, and new systems reject the digests of old packages.
 INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps", "--nodigest", "--nosignature"]
 REGISTER = INSTALL + ["--justdb", "--noscripts", "--notriggers", "--replacefiles", "--ignoresize"]
 RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
 FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
-"""What rpm prints, with exit code 0, when a script after the installation failed."""
+"""rpm reports a failed post-installation script with this line and exit code 0."""
 
 
 class Rpm(PackageManager):
-    """The package manager of Red Hat's systems and of SUSE's."""
+    """The package manager of Red Hat and SUSE systems."""
 
     program = "rpm"
 
@@ -52,7 +52,7 @@ class Rpm(PackageManager):
 
     def installed(self, name):
         # type: (str) -> Installed
-        """Two versions on record are what a failed script of the old one leaves; the files are those of the new one."""
+        """A failed script of the old package leaves both versions in the database. The files belong to the new one."""
         there = self._versions(name)
         return Installed(there[-1] if there else "", len(there) < 2)
 
@@ -68,7 +68,7 @@ class Rpm(PackageManager):
 
     def changed_at(self, name):
         # type: (str) -> float
-        """When the package was installed (epoch), 0.0 where it is not."""
+        """Return the Unix time of the installation, or 0.0 if the package is not installed."""
         told = self._ask("%{INSTALLTIME}\n", name)
         return max([float(line) for line in told if line.isdigit()] or [0.0])
 
@@ -103,7 +103,7 @@ class Rpm(PackageManager):
 
     def remove(self, names):
         # type: (List[str]) -> None
-        """Remove those of the packages that are there."""
+        """Remove the packages if they are installed."""
         there = [name for name in names if self._versions(name)]
         if there:
             self._change(["rpm", "-e"] + there, "remove", there)

@@ -34,7 +34,7 @@ NONE = "(none)"
 COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDOR", "LICENSE", "GROUP", "URL")
 """The header tags that a rebuilt package inherits."""
 DOWNLOADS = (
-    # dnf with its plugins, yum with its own, zypper.
+    # dnf and yum need their download plugins.
     ["dnf", "-q", "download", "--destdir={folder}", "{package}"],
     ["yumdownloader", "-q", "--destdir={folder}", "{package}"],
     ["yum", "-q", "-y", "install", "--downloadonly", "--downloaddir={folder}", "{package}"],
@@ -56,7 +56,7 @@ class Rpms(object):
         self._caches = caches
         self.cache = " or ".join(caches)
 
-    # What a file holds
+    # Package files
 
     def fields(self, path):
         # type: (str) -> Dict[str, str]
@@ -66,12 +66,12 @@ class Rpms(object):
 
     def file_name(self, record):
         # type: (Dict[str, Any]) -> str
-        """Return the usual name of a package file, which leaves the epoch out."""
+        """Return the conventional file name, which omits the epoch."""
         return "{0}-{1}.{2}.rpm".format(record["name"], record["version"].rpartition(":")[2], record["arch"])
 
     def members(self, path):
         # type: (str) -> Dict[str, str]
-        """Return the regular files of a package: path -> sha256. Of hard links, the last one brings the content."""
+        """Return the SHA-256 of each regular file, by path. The last of several hard links carries the content."""
         found = {}  # type: Dict[str, str]
         linked = {}  # type: Dict[int, List[str]]
         for entry in self._entries(path):
@@ -110,7 +110,7 @@ class Rpms(object):
 
     def _entries(self, path):
         # type: (str) -> Iterator[rpm_file.Entry]
-        """Yield what is in a package. rpm2cpio unpacks whatever the node's rpm can."""
+        """Yield a package's entries. rpm2cpio supports the same compressions as the node's rpm."""
         # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function
             ["rpm2cpio", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
@@ -128,17 +128,17 @@ class Rpms(object):
         if process.returncode != 0 or broken:
             raise FleetError("{0} cannot be read to its end: {1}".format(path, message.strip() or broken))
 
-    # Where a node may have some
+    # Cache and repositories
 
     def cached(self, name):
         # type: (str) -> List[str]
-        """Return what yum, dnf or zypper keep of their downloads of a package, which as a rule is nothing."""
+        """Return the package's files in the yum, dnf or zypper cache, which is usually empty."""
         found = [os.path.join(folder, one) for top in self._caches for folder, _folders, files in os.walk(top) for one in files]
         return sorted((path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True)
 
     def offered(self, name):
         # type: (str) -> List[str]
-        """Return the versions that the node's repositories offer, as the first tool that is there reports them."""
+        """Return the versions in the node's repositories, using the first available tool."""
         for argv in (
             ["dnf", "-q", "repoquery", "--qf", "%{version}-%{release}\n", name],
             ["repoquery", "-q", "--show-duplicates", "--qf", "%{version}-%{release}", name],
@@ -152,7 +152,7 @@ class Rpms(object):
 
     def download(self, name, version, folder):
         # type: (str, str, str) -> str
-        """Fetch a version that is offered, and return its path."""
+        """Download a version and return its path."""
         why = "there is neither dnf nor yum nor zypper"
         names = {"folder": folder, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
         for argv in DOWNLOADS:
@@ -164,11 +164,11 @@ class Rpms(object):
                 why = "{0}: {1}".format(argv[0], (answer.err or answer.out).strip())
         raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, why))
 
-    # Rebuilt
+    # Rebuilding
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
-        """Return name, version and arch of a package that is installed as a whole."""
+        """Return name, version and arch of a fully installed package."""
         found = installed.rpm_package(name, self.run)
         if not found or not found["installed"]:
             raise FleetError("rpm reports it as not installed")
@@ -176,7 +176,7 @@ class Rpms(object):
 
     def files(self, name):
         # type: (str) -> List[Tuple[str, str]]
-        """Return path in the package and path on disk of all that the package installed and that is there."""
+        """Return the package path and the disk path of each installed file that exists."""
         listed = [(one.path, one.flags) for one in self._rows(name)]
         missing = [(path, flags) for path, flags in listed if not os.path.lexists(self.root + path)]
         lost = [path for path, flags in missing if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)]
@@ -186,7 +186,7 @@ class Rpms(object):
 
     def build(self, name, files, folder):
         # type: (str, List[Tuple[str, str]], str) -> str
-        """Pack the files of an installed package again, with its own scripts, and return the package's path in directory."""
+        """Rebuild an installed package with its scripts, and return its path in directory."""
         sources, package = dict(files), os.path.join(folder, "package.rpm")
         told = {tag: self._ask(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
         header = {tag: value for tag, value in told.items() if value}  # type: Dict[str, Any]
@@ -221,14 +221,14 @@ class Rpms(object):
 
     def _rows(self, name):
         # type: (str) -> List[rpm_file.File]
-        """Return the files of an installed package as rpm has them."""
+        """Return rpm's file records for an installed package."""
         tags = ("FILENAMES", "FILEFLAGS", "FILEVERIFYFLAGS", "FILEUSERNAME", "FILEGROUPNAME", "FILELANGS")
         rows = self._table(name, *tags)
         return [rpm_file.File(row[0], "", int(row[1]), int(row[2]), row[3], row[4], row[5]) for row in rows]
 
     def _table(self, name, *tags):
         # type: (str, *str) -> List[List[str]]
-        """Return some lists of a header, side by side."""
+        """Return parallel header arrays as rows."""
         query = "[{0}\n]".format("\t".join("%{" + tag + "}" for tag in tags))
         rows = [line.split("\t") for line in self._ask(name, query).splitlines()]
         return [["" if cell == NONE else cell for cell in row] for row in rows if row[0] not in ("", NONE)]
@@ -240,7 +240,7 @@ class Rpms(object):
 
 def versions(text, name):
     # type: (str, str) -> List[str]
-    """Read the versions out of what dnf, yum or zypper list: alone in a line, behind name.arch, or between bars."""
+    """Parse the versions that dnf (one per line), yum (after name.arch) or zypper (in a table) lists."""
     found = []  # type: List[str]
     for line in text.splitlines():
         cells = [cell.strip() for cell in line.split("|")] if "|" in line else line.split()

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The format of .rpm files, read and written: a lead, the header of the signature, that of the package, and a packed cpio archive.
+"""Reads and writes .rpm files: a lead, a signature header, a package header and a compressed cpio archive.
 
-See "RPM V4 Package format" in rpm's manual, and rpm/rpmtag.h for the numbers. Written is what rpm 4.8 of 2010 reads, and every later one.
+See "RPM V4 Package format" in rpm's manual, and rpm/rpmtag.h for the tag numbers. The output is readable by rpm 4.8 and later.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -34,7 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 LEAD, HEADER = b"\xed\xab\xee\xdb", b"\x8e\xad\xe8\x01"
 LEAD_SIZE = 96
 BINARY, LINUX, SIGNED_BY_HEADER = 0, 1, 5
-"""What the lead says of a package of any architecture."""
+"""The lead's constant fields, for any architecture."""
 
 INT16, INT32, INT64, STRING, BINARY_DATA, STRINGS, TEXT = 3, 4, 5, 6, 7, 8, 9
 NUMBERS = {INT16: "H", INT32: "I", INT64: "Q"}
@@ -134,9 +134,9 @@ CHUNK = 1 << 20
 
 def read_headers(stream):
     # type: (Any) -> Tuple[Dict[int, Any], Dict[str, Any], bytes]
-    """Return the signature's header by number, the package's by name, and the bytes of the latter. The archive comes next in stream.
+    """Return the signature tags by number, the package tags by name, and the raw package header.
 
-    Raises ValueError with what is wrong.
+    Leaves the stream at the archive. Raises ValueError for a malformed file.
     """
     if len(stream.read(LEAD_SIZE)) < LEAD_SIZE:
         raise ValueError("it ends within its first bytes")
@@ -278,7 +278,7 @@ class _Content(object):
 
 def entries(stream):
     # type: (Any) -> Iterator[Entry]
-    """Yield what is in an unpacked cpio archive, to its very end. Raises ValueError with what is wrong."""
+    """Yield the entries of an uncompressed cpio archive and read it to its end. Raises ValueError if it is malformed."""
     while True:
         head = stream.read(110)
         if head[:6] == LARGE_CPIO:
@@ -290,7 +290,7 @@ def entries(stream):
             raise ValueError("its archive has a malformed entry")
         name = to_native(stream.read(fields[11] + (-(110 + fields[11]) % 4)).rstrip(b"\0"))
         if name == LAST:
-            while stream.read(CHUNK):  # so that whoever unpacks it compares its checksum
+            while stream.read(CHUNK):  # makes the decompressor verify its checksum
                 pass
             return
         content = _Content(stream, fields[6])
@@ -303,15 +303,15 @@ def entries(stream):
 # Writing
 
 File = collections.namedtuple("File", ["path", "source", "flags", "verified", "user", "group", "language"])
-"""A file to pack. path: in the package; source: on disk; the rest as rpm has it."""
+"""A file to pack. path: in the package; source: on disk; the other fields come from rpm's database."""
 
 Packed = collections.namedtuple("Packed", ["file", "status", "link", "size", "digest", "inode"])
-"""The same once it is in the archive. status: of os.lstat; link: what it leads to; digest: its SHA-256; each "" where it has none."""
+"""A packed file. status: from os.lstat; link: its target, or ""; digest: its SHA-256, or ""."""
 
 
 def write(target, header, files):
     # type: (str, Dict[str, Any], List[File]) -> None
-    """Write a package of these files; header: what it says of itself, by the names in TAGS. Hard links become copies."""
+    """Write a package. header: its metadata, by the names in TAGS. Hard links become copies."""
     archive = target + ".archive"
     try:
         packed, unpacked = _write_archive(archive, files)
@@ -336,7 +336,7 @@ def write_without_payload(target, name, header):
 
 def relation_tags(relations):
     # type: (Dict[str, str]) -> Dict[str, Any]
-    """Return the relations of About as a header has them."""
+    """Convert the relations of Metadata to header tags."""
     flags = {"<": LESS, ">": GREATER, "=": EQUAL}
     found = {}  # type: Dict[str, Any]
     for field, tag in RELATIONS:
@@ -361,9 +361,9 @@ def _common(header):
 
 def _write_archive(path, files):
     # type: (str, List[File]) -> Tuple[List[Packed], int]
-    """Return what is in the archive, and how long that is unpacked."""
+    """Write the archive, and return the packed files and the uncompressed size."""
     done = []
-    with open(path, "wb") as raw, gzip.GzipFile("", "wb", 1, raw, 0) as packed:  # at its fastest: the node serves meanwhile
+    with open(path, "wb") as raw, gzip.GzipFile("", "wb", 1, raw, 0) as packed:  # the fastest level, because the node is serving
         counted = _Counted(packed)
         for number, one in enumerate(sorted(files), 1):
             found = os.lstat(one.source)
@@ -380,7 +380,7 @@ def _write_archive(path, files):
 
 
 class _Counted(object):
-    """A stream that knows how much was written."""
+    """A stream that counts the bytes written."""
 
     def __init__(self, stream):
         # type: (Any) -> None
@@ -395,7 +395,7 @@ class _Counted(object):
 
 def _write_content(target, path, size):
     # type: (_Counted, str, int) -> str
-    """Write as much of a file as was announced, and return its SHA-256."""
+    """Write exactly size bytes of a file, and return their SHA-256."""
     digest, left = hashlib.sha256(), size
     with open(path, "rb") as source:
         while left:
@@ -446,10 +446,10 @@ def _file_tags(packed):
 
 def _pack(values, tags, region):
     # type: (Dict[str, Any], Dict[str, Tuple[int, int]], int) -> bytes
-    """Return a header. rpm wants its entries by number, and around them a region that says where they end."""
+    """Serialize a header. rpm requires entries sorted by tag and enclosed in a region."""
     index, store = [], b""
     for number, kind, value in sorted((tags[name] + (value,) for name, value in values.items()), key=lambda entry: entry[0]):
-        kind = STRING if kind == STRINGS and not isinstance(value, list) else kind  # a script's program, where it has no arguments
+        kind = STRING if kind == STRINGS and not isinstance(value, list) else kind  # a script interpreter without arguments
         data, count = _packed_value(kind, value)
         if kind in NUMBERS:
             store += b"\0" * (-len(store) % struct.calcsize(NUMBERS[kind]))
@@ -472,7 +472,7 @@ def _packed_value(kind, value):
 
 def _write_file(target, name, header, archive, unpacked):
     # type: (str, str, bytes, str, int) -> None
-    """Put the parts together. MD5 is what old versions of rpm compare; a machine in FIPS mode knows none, and its rpm neither."""
+    """Assemble the file. Old rpm versions verify the MD5; in FIPS mode, neither Python nor rpm supports it."""
     try:
         digest = hashlib.md5(header)  # type: Any
     except ValueError:
