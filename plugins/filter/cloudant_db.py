@@ -37,7 +37,8 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("chain", "members"),
+    "_deprecated": ("chain",),
+    "_engine.inventory": ("members",),
     "_cloudant.db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
     "_cloudant.db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
     "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "placed", "ready", "setting"),

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The engine's way from its playbook to its own functions."""
+"""Exposes the engine's functions as a filter."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ DOCUMENTATION = r"""
 name: fleet
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape the engine's data
+short_description: Apply a function of the role fleet
 description:
-  - Applies one of the engine's pure functions, most of them those of C(plugin_utils/_engine), to its data.
-  - Made for the role P(dbfleet.upgrade.fleet#role). The functions may change with any release.
+  - Applies a function, usually from C(plugin_utils/_engine), to the facts of a run.
+  - Intended for the role P(dbfleet.upgrade.fleet#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
 """
 
 EXAMPLES = r"""
-- name: See in which order the nodes of a plan are changed
+- name: Show the order in which the nodes of a plan are changed
   ansible.builtin.debug:
     msg: "{{ plan | dbfleet.upgrade.fleet('queue') }}"
 """

@@ -6,19 +6,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.rollback import kept
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-
-Facts = Mapping[str, Any]
-
-
-def members(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
-    """Return a host, followed by the other hosts of its cluster."""
-    clusters = {host: str(hostvars[host].get("fleet_cluster") or host) for host in (name, *hosts)}
-    return [host for host, cluster in clusters.items() if cluster == clusters[name]]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
 def chain(paths: Sequence[str], etc: str) -> list[str]:
@@ -39,11 +33,12 @@ def unproved(hosts: Sequence[str], hostvars: Facts) -> list[str]:
     return [host for host in hosts if outcomes[host].get("status") not in ("done", "nothing")]
 
 
-def copies_id(node: Facts, plan_node: Facts) -> str:
+def copies_id(node: InfluxNode, plan_node: Facts) -> str:
     """Return the backup id of the planned or the last upgrade, or "none"."""
     if plan_node["state"] == "upgrade":
         return str(plan_node["backup_id"])
-    return str((kept(node)["last"] or {}).get("id", "none"))
+    last = kept(node)["last"]
+    return last["id"] if last else "none"
 
 
 def turn(plan: Facts, name: str) -> list[str]:
@@ -63,7 +58,7 @@ def differences(results: Sequence[Facts]) -> list[str]:
     return [f"{result['item']['host']}: {one}" for result in results for one in result["differences"]]
 
 
-def compared_with(before: Facts, results: Sequence[Facts]) -> dict[str, Any]:
+def compared_with(before: Facts, results: Sequence[Facts]) -> Verification:
     """Return one comparison record for a loop of influxdb_fingerprint over data nodes."""
     worst = next((result for result in results if result["differences"]), results[0])
     return {**query_record(before, worst), "differences": differences(results)}

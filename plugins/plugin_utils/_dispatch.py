@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One filter for the functions of some modules of plugin_utils."""
+"""Exposes functions of plugin_utils through one filter per role."""
 
 from __future__ import annotations
 
@@ -18,18 +18,19 @@ PACKAGE = "ansible_collections.dbfleet.upgrade.plugins.plugin_utils"
 
 
 def dispatcher(modules: Mapping[str, Sequence[str]]) -> Callable[..., Any]:
-    """Return a filter that applies one of the functions of each module by its name; a FleetError becomes a filter's error.
+    """Return a filter that calls a function by name. modules lists the function names of each module.
 
-    A module is imported when one of its functions is asked for, unless load() has been there before: Ansible loads all filters of
-    a collection for every task that uses one of them.
+    Modules are imported on first use, because Ansible loads all filters of a collection for every task that uses one.
     """
-    homes = {name: module for module, names in modules.items() for name in names}
+    module_of = {name: module for module, names in modules.items() for name in names}
 
     def apply(value: Any, function: str, *arguments: Any) -> Any:
-        if function not in homes:
-            raise AnsibleFilterError(f"There is no function {function}. Expected one of: {', '.join(sorted(homes))}.")
+        if function not in module_of:
+            raise AnsibleFilterError(
+                f"There is no function {function}. Expected one of: {', '.join(sorted(module_of))}."
+            )
         try:
-            return getattr(import_module(f"{PACKAGE}.{homes[function]}"), function)(value, *arguments)
+            return getattr(import_module(f"{PACKAGE}.{module_of[function]}"), function)(value, *arguments)
         except FleetError as error:
             raise AnsibleFilterError(str(error)) from error
 
@@ -37,10 +38,9 @@ def dispatcher(modules: Mapping[str, Sequence[str]]) -> Callable[..., Any]:
 
 
 def load(*filters: Mapping[str, Sequence[str]]) -> None:
-    """Import what these filters use, for all tasks to come.
+    """Import the modules of these filters into the ansible-playbook process.
 
-    Ansible runs a task in a process of its own for each host, forked from ansible-playbook, and compiles in it whatever a collection
-    imports there. What ansible-playbook itself has imported is there already.
+    Task workers are forked from it, and would otherwise compile the modules again for every task and host.
     """
     for module in {module for modules in filters for module in modules}:
         import_module(f"{PACKAGE}.{module}")

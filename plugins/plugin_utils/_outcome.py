@@ -9,9 +9,6 @@ The functions take the facts of one host, as in hostvars.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import (
     ACCEPT_PARTIAL,
     accepted_ids,
@@ -20,15 +17,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import (
     objection,
     summary,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Outcome, Verification
 
 __all__ = ["accepted_ids", "coverage", "objection", "summary"]
 
-Facts = Mapping[str, Any]
 
-
-def comparison(facts: Facts) -> dict[str, Any]:
+def comparison(facts: Facts) -> Verification:
     """Return the host's comparison record, marked with what the user accepted by name."""
-    record = dict(facts.get("fleet_fingerprint") or {})
+    record: Verification = {**(facts.get("fleet_fingerprint") or {})}
     accept = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
     if gaps(record) and ACCEPT_PARTIAL in accept:
         record["partial_accepted"] = True
@@ -54,7 +50,7 @@ def passes_gate(facts: Facts) -> bool:
     return _status(facts) in ("done", "nothing") and not node_objection(facts)
 
 
-def failure(facts: Facts, reason: str) -> dict[str, str]:
+def failure(facts: Facts, reason: str) -> Outcome:
     """Return the outcome of a failed upgrade: unverified if the only problem is an incomplete comparison, else failed."""
     found, phase = node_objection(facts), facts["fleet_phase_entered"]
     result = coverage(comparison(facts))
@@ -62,9 +58,9 @@ def failure(facts: Facts, reason: str) -> dict[str, str]:
     return {"status": "unverified" if found and incomplete else "failed", "phase": phase, "reason": reason}
 
 
-def rollback_outcome(facts: Facts, error: str = "") -> dict[str, Any]:
+def rollback_outcome(facts: Facts, error: str = "") -> Outcome:
     """Return the outcome of a rollback. error is why the role's rollback failed, empty if it succeeded."""
-    upgrade = facts.get("fleet_failure") or {}
+    upgrade: Outcome = facts.get("fleet_failure") or {}
     status = _rollback_status(facts, error)
     if status == "nothing":
         return {"status": status, "phase": "verify", "reason": "The interrupted run had not changed the node."}

@@ -4,7 +4,7 @@
 
 """The records that roles keep in facts and pass to filters.
 
-Ansible passes plain dictionaries, so only mypy checks these types. A record whose fact starts as {} has total=False.
+Ansible passes plain dictionaries, so only mypy checks these types. A record that is built in steps has total=False.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class NodeInfo(TypedDict):
     disk: Facts
 
 
-class Node(NodeInfo):
+class Node(NodeInfo, total=False):
     """A role's own record of a node, such as influxdb_node. Each product adds its keys in a subclass."""
 
     version: str  # "" if unknown

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import configuration
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
 
 
 def changed_security(before: Facts, after: Facts) -> list[str]:
@@ -42,6 +42,6 @@ def shares(result: Facts) -> bool:
     return baseline.has_replicas(result["copies"])
 
 
-def reading(node: Facts, file: str, copy: str) -> list[str]:
+def reading(node: NodeInfo, file: str, copy: str) -> list[str]:
     """Return HAProxy's -f options, with a copy in place of the file."""
     return [word for path in configuration(node, file) for word in ("-f", copy if path == file else path)]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import local_url
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
@@ -28,7 +29,7 @@ SERVICE_FOLDERS = ("/var/log/influxdb",)
 """Directories besides the data whose owner the package's scripts change."""
 
 
-def metastore(node: Facts, note: Facts, folder: str, program: str) -> dict[str, str]:
+def metastore(node: InfluxNode, note: Facts, folder: str, program: str) -> dict[str, str]:
     """Return the metastore option of node_swap. note is the backup's verified.json."""
     settings, service = node["settings"], node["service"]
     return {
@@ -41,12 +42,12 @@ def metastore(node: Facts, note: Facts, folder: str, program: str) -> dict[str, 
     }
 
 
-def conversion(node: Facts, program: str) -> dict[str, str]:
+def conversion(node: InfluxNode, program: str) -> dict[str, str]:
     """Return the shards option of node_swap."""
     return {"data_dir": node["settings"]["data_dir"], "wal_dir": node["settings"]["wal_dir"], "program": program}
 
 
-def expected_shards(node: Facts) -> list[dict[str, Any]]:
+def expected_shards(node: InfluxNode) -> list[dict[str, Any]]:
     """Return the shards that a full backup must contain: those on disk, except _internal."""
     on_disk = {shard["id"] for shard in node["shards"]["shards"]}
     return [
@@ -56,23 +57,23 @@ def expected_shards(node: Facts) -> list[dict[str, Any]]:
     ]
 
 
-def databases(node: Facts) -> list[str]:
+def databases(node: InfluxNode) -> list[str]:
     """Return the names of the databases to back up."""
     return [one["name"] for one in node["server"]["metadata"]["databases"] if one["name"] != "_internal"]
 
 
-def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
+def left_by_new(node: Server, old: str, new: str) -> list[dict[str, str]]:
     """Return the files that node_swap moves aside in a rollback from new to old."""
     passed = [(folder, pattern) for since, folder, pattern in ADDITIONS if release(old) < since <= release(new)]
     return [{"folder": node["settings"][folder], "pattern": pattern} for folder, pattern in dict.fromkeys(passed)]
 
 
-def folders(node: Facts) -> list[str]:
+def folders(node: Server) -> list[str]:
     """Return the directories whose owner and mode must survive a package installation."""
     return [*(node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")), *SERVICE_FOLDERS]
 
 
-def files_of_service(node: Facts) -> list[str]:
+def files_of_service(node: Server) -> list[str]:
     """Return the configuration, meta directory and service files to copy before an upgrade."""
     service = node["service"]
     paths = [
@@ -85,7 +86,7 @@ def files_of_service(node: Facts) -> list[str]:
     return list(dict.fromkeys(paths))
 
 
-def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
+def ready(node: Server, version: str, timeout: int) -> dict[str, Any]:
     """Return the readiness probe of node_swap for a version."""
     http = node["settings"]["http"]
     probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}

@@ -11,15 +11,16 @@ from dataclasses import dataclass
 from typing import Literal
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.storage_checks import STORAGE_CHECKS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.check_runner import (
     REASON_ABOVE,
     Check,
     Target,
     fact,
-    finding,
     run_all,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.storage_checks import STORAGE_CHECKS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release, same
 
@@ -32,7 +33,7 @@ BACKUP_KINDS: Mapping[str, Release] = {
 """The first version that supports each kind of backup."""
 
 
-def check(node: Facts, target_version: str, subjects: Collection[str] = ()) -> list[Finding]:
+def check(node: InfluxNode, target_version: str, subjects: Collection[str] = ()) -> list[Finding]:
     """Return the node's findings, without duplicates.
 
     subjects limits the checks to these id prefixes, and leaves out the findings of the configuration merge.
@@ -43,7 +44,7 @@ def check(node: Facts, target_version: str, subjects: Collection[str] = ()) -> l
     return list({(one["id"], one["message"]): one for one in [*found, *merged]}.values())
 
 
-def _causes(node: Facts) -> Mapping[str, str]:
+def _causes(node: InfluxNode) -> Mapping[str, str]:
     """Return why the directories were not inspected, unless config-unreadable already explains it."""
     cause = "" if node.get("config_error") else node.get("folders_error")
     return {} if cause is None else {"shards": cause, "owners": cause}
@@ -63,7 +64,7 @@ def series_limits(source: Release, target: Release) -> Finding | None:
     )
 
 
-def _config_findings(node: Facts) -> list[Finding]:
+def _config_findings(node: InfluxNode) -> list[Finding]:
     """Return the findings of the configuration merge."""
     passed: Iterable[Finding] | None = node.get("config_findings")
     if passed is not None:
@@ -82,8 +83,8 @@ def _config_findings(node: Facts) -> list[Finding]:
 
 def _split_error(text: str) -> tuple[str, str]:
     """Split a FleetError message into the problem and the remedy. Either may be empty."""
-    said, _mark, advice = text.partition(". What to do: ")
-    return said.rstrip("."), advice.rstrip(".")
+    problem, _mark, advice = text.partition(". What to do: ")
+    return problem.rstrip("."), advice.rstrip(".")
 
 
 def _problem(text: str) -> str:
@@ -91,7 +92,7 @@ def _problem(text: str) -> str:
     return _split_error(text)[0].partition(". Expected: ")[0]
 
 
-def _service_name(node: Facts) -> str:
+def _service_name(node: InfluxNode) -> str:
     return str((node.get("service") or {}).get("name") or "influxdb")
 
 
@@ -135,76 +136,76 @@ HTTP_OFF = ApiFailure(
 )
 
 
-def _api_failure(node: Facts) -> ApiFailure:
+def _api_failure(node: InfluxNode) -> ApiFailure:
     if fact(node, "settings.http.enabled") is False:
         return HTTP_OFF
     return API_FAILURES.get(str(node["api"].get("reason")), API_FAILURES["unreachable"])
 
 
-def _api(id_: str) -> Callable[[Facts, Target], str | None]:
-    def look(node: Facts, target: Target) -> str | None:
+def _api(id_: str) -> Callable[[InfluxNode, Target], str | None]:
+    def inspect(node: InfluxNode, target: Target) -> str | None:
         api = node["api"]
         if api["reached"] or _api_failure(node).id != id_ or _explains_api_failure(node):
             return None
         return _problem(str(api.get("message") or "")) or "The HTTP API could not be queried"
 
-    return look
+    return inspect
 
 
-def _api_off(node: Facts, target: Target) -> str | None:
+def _api_off(node: InfluxNode, target: Target) -> str | None:
     if node["api"]["reached"] or _api_failure(node) is not HTTP_OFF:
         return None
     return "The HTTP API is off ([http] enabled = false), so the data cannot be verified"
 
 
-def _explains_api_failure(node: Facts) -> bool:
+def _explains_api_failure(node: InfluxNode) -> bool:
     """Return whether a stopped service or an unreadable configuration already explains an API failure."""
     return bool(node.get("config_error")) or fact(node, "service.active") is False
 
 
-def _foreign(node: Facts) -> list[Facts]:
+def _foreign(node: InfluxNode) -> list[Facts]:
     """Return the influxd processes outside the service. They only matter if the service is stopped."""
     processes = node.get("processes") or ()
     return [] if any(process["service"] for process in processes) else list(processes)
 
 
-def _other_service(node: Facts) -> str:
+def _other_service(node: InfluxNode) -> str:
     """Return the name of another service that runs influxd, or ""."""
     return next((str(one["unit"]).removesuffix(".service") for one in _foreign(node) if one.get("unit")), "")
 
 
-def _service_unknown(node: Facts, target: Target) -> str | None:
+def _service_unknown(node: InfluxNode, target: Target) -> str | None:
     if node["service"]["exists"]:
         return None
     other = _other_service(node)
     return f"There is no service {_service_name(node)}{f'; influxd runs as the service {other}' if other else ''}"
 
 
-def _service_remedy(node: Facts, target: Target) -> str:
+def _service_remedy(node: InfluxNode, target: Target) -> str:
     other = _other_service(node)
     if other:
         return f"set influxdb_service: {other}"
     return "set influxdb_service to its name, or install the packaged service and let it run influxd"
 
 
-def _not_running(node: Facts, target: Target) -> str | None:
+def _not_running(node: InfluxNode, target: Target) -> str | None:
     service = node["service"]
     if service["active"] or not service["exists"] or _foreign(node):
         return None
     return f"The service {_service_name(node)} is not running"
 
 
-def _process_foreign(node: Facts, target: Target) -> str | None:
-    strangers = _foreign(node)
-    if not strangers or fact(node, "service.exists") is False:
+def _process_foreign(node: InfluxNode, target: Target) -> str | None:
+    foreign = _foreign(node)
+    if not foreign or fact(node, "service.exists") is False:
         return None
-    first, other = strangers[0], _other_service(node)
+    first, other = foreign[0], _other_service(node)
     if other:
         return f"influxd runs as the service {other}, and the service {_service_name(node)} is not running"
     return f"influxd runs as process {first['pid']} of user {first['user']}, which no service started"
 
 
-def _process_remedy(node: Facts, target: Target) -> str:
+def _process_remedy(node: InfluxNode, target: Target) -> str:
     other, name = _other_service(node), _service_name(node)
     if other:
         return f"set influxdb_service: {other}, if that is the server to upgrade; otherwise start {name}"
@@ -213,7 +214,7 @@ def _process_remedy(node: Facts, target: Target) -> str:
     )
 
 
-def _package_none(node: Facts, target: Target) -> str | None:
+def _package_none(node: InfluxNode, target: Target) -> str | None:
     package = node["package"]
     return (
         None
@@ -222,25 +223,25 @@ def _package_none(node: Facts, target: Target) -> str | None:
     )
 
 
-def _package_mismatch(node: Facts, target: Target) -> str | None:
+def _package_mismatch(node: InfluxNode, target: Target) -> str | None:
     package, running = str(node["package"].get("version") or ""), str(node["version"])
     if not package or same(package, running) or same(package, target.version):
         return None  # an interrupted run leaves the target installed under the old process; the next run finishes that
     return f"The installed package is {package}, the running server is {running}"
 
 
-def _config_unreadable(node: Facts, target: Target) -> str | None:
-    if node.get("config_error"):
-        return f"The configuration {node['config_path']} cannot be used: {_split_error(node['config_error'])[0]}"
+def _config_unreadable(node: InfluxNode, target: Target) -> str | None:
+    if error := node.get("config_error"):
+        return f"The configuration {node['config_path']} cannot be used: {_split_error(error)[0]}"
     return None if node.get("settings") else f"The configuration {node['config_path']} was not read"
 
 
-def _config_remedy(node: Facts, target: Target) -> str:
+def _config_remedy(node: InfluxNode, target: Target) -> str:
     advice = _split_error(node.get("config_error") or "")[1] or "correct the file and check that influxd starts with it"
     return f"{advice}; if influxd reads another file, set influxdb_config_path to it"
 
 
-def _rollback_none(node: Facts, target: Target) -> str | None:
+def _rollback_none(node: InfluxNode, target: Target) -> str | None:
     rollback = node["rollback"]
     if rollback["available"]:
         return None
@@ -253,7 +254,7 @@ def backup_bytes(kind: str, shards: Facts) -> int:
     return sum(int(shards[part]) for part in parts)
 
 
-def _backup_kind(node: Facts, target: Target) -> str | None:
+def _backup_kind(node: InfluxNode, target: Target) -> str | None:
     kind, version = node["backup_kind"], str(node["version"])
     if kind not in BACKUP_KINDS:
         return f"{kind!r} is not a kind of backup; expected one of {', '.join(BACKUP_KINDS)}"
@@ -262,17 +263,17 @@ def _backup_kind(node: Facts, target: Target) -> str | None:
     return f"influxd {version} cannot make a {kind} backup; that needs {dotted(BACKUP_KINDS[kind])} or later"
 
 
-def _limits(part: Literal["message", "remedy"]) -> Callable[[Facts, Target], str]:
+def _limits(part: Literal["message", "remedy"]) -> Callable[[InfluxNode, Target], str]:
     """Return a function that gives one field of the series-limits finding, or ""."""
 
-    def text(node: Facts, target: Target) -> str:
+    def text(node: InfluxNode, target: Target) -> str:
         found = series_limits(release(node["version"]), target.release)
         return found[part] if found else ""
 
     return text
 
 
-def _superseded(node: Facts, target: Target) -> str | None:
+def _superseded(node: InfluxNode, target: Target) -> str | None:
     if target.release not in ((1, 12, 2), (1, 12, 3)):
         return None
     return f"{target.version} is superseded by 1.12.4, which fixes a crash of the tsi1 index under concurrent writes and queries"
@@ -332,7 +333,7 @@ CHECKS = (
         for id_, description in (
             ("api-credentials", "the credentials are accepted"),
             ("api-tls", "the server's certificate is trusted"),
-            ("api-unreachable", "the HTTP API answers"),
+            ("api-unreachable", "the HTTP API responds"),
         )
     ),
     Check("api-off", "error", "the HTTP API is on", ("api.reached",), _api_off, HTTP_OFF.remedy),

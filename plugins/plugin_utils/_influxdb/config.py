@@ -29,7 +29,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release
 
-Told = dict[str, Any]
+ReportEntry = dict[str, Any]
 
 _DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)")
 _NANOSECONDS = {"ns": 1, "us": 10**3, "µs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
@@ -47,17 +47,17 @@ class Merge:
     """The merged text and the outcome for each value. Secrets appear as ***."""
 
     text: str
-    carried: list[Told]
+    carried: list[ReportEntry]
     """{key, value}: the user's values that the new text holds."""
-    renamed: list[Told]
+    renamed: list[ReportEntry]
     """{from, to, value}: the values whose key or section changed."""
-    dropped: list[Told]
+    dropped: list[ReportEntry]
     """{key, value, release, reason, default}: the values that were left out.
 
     release is the first version that no longer reads the key, or None if the old version ignored it. default means that behavior
     does not change.
     """
-    unchanged_defaults_that_change: list[Told]
+    unchanged_defaults_that_change: list[ReportEntry]
     """{key, old, new, release, consequence}: unset settings whose default changes."""
     findings: list[Finding]
 
@@ -163,15 +163,15 @@ class _Merger:
     chosen: dict[Place, tuple[Place, Any]] = field(default_factory=dict)
     """The original key and the value of each user setting, by its new key."""
     listeners: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
-    dropped: list[Told] = field(default_factory=list)
+    dropped: list[ReportEntry] = field(default_factory=list)
 
     def run(self) -> Merge:
         self._carry_environment()
         self._carry_top_bind_address()
         for place, value in self.old.values.items():
-            home = self._target_key(place, value)
-            if home and (home in keys.PATHS or not self._is_default(place, value)):
-                self.chosen[home] = place, value
+            new_key = self._target_key(place, value)
+            if new_key and (new_key in keys.PATHS or not self._is_default(place, value)):
+                self.chosen[new_key] = place, value
         for name in keys.LISTENERS:
             self._listener(name, self.old.entries.get(name, []))
         self._keep_ports_closed()
@@ -207,7 +207,7 @@ class _Merger:
         if row and row.moved_to is None and row.gone_in(self.target):
             self._drop(place, value, entry, row.gone, entry is None and self._is_default(place, value), row.until)
             return None
-        return keys.home(place)
+        return keys.current_key(place)
 
     def _unread(self, row: keys.Keys | None) -> str:
         """Explain why the old version ignores a key."""
@@ -227,20 +227,20 @@ class _Merger:
         return place in self.defaults.values or any(key in entry for entry in self.defaults.entries.get(section, ()))
 
     def _drop(
-        self, place: Place, value: Any, entry: int | None, reason: str, dead: bool, release: Release | None
+        self, place: Place, value: Any, entry: int | None, reason: str, harmless: bool, release: Release | None
     ) -> None:
-        message = {
+        reported = {
             "key": where(place, entry),
             "value": _masked(place[1], value),
             "release": release and dotted(release),
         }
-        self.dropped.append({**message, "reason": reason, "default": dead})
+        self.dropped.append({**reported, "reason": reason, "default": harmless})
 
     def _listener(self, name: str, entries: Sequence[Mapping[str, Any]]) -> None:
         """Carry over a listener's entries, unless they are just the default entry."""
-        ours = {"enabled": False, **(self.defaults.entries.get(name) or [{}])[0]}
+        default = {"enabled": False, **(self.defaults.entries.get(name) or [{}])[0]}
         if len(entries) == 1 and all(
-            key in ours and same(unwrap(item), unwrap(ours[key])) for key, item in entries[0].items()
+            key in default and same(unwrap(item), unwrap(default[key])) for key, item in entries[0].items()
         ):
             entries = []
         kept = [
@@ -255,10 +255,10 @@ class _Merger:
     def _keep_ports_closed(self) -> None:
         """Pin the settings where a new default or the packaged file would expose a port."""
         old = ChainMap(
-            {keys.home(place): value for place, value in self.old.values.items() if self._is_read(place)},
+            {keys.current_key(place): value for place, value in self.old.values.items() if self._is_read(place)},
             self.defaults.values,
         )
-        new = ChainMap({home: value for home, (_place, value) in self.chosen.items()}, self.new.values)
+        new = ChainMap({new_key: value for new_key, (_place, value) in self.chosen.items()}, self.new.values)
         for section, standard in keys.services(self.target).items():
             before, after = _bind_address(old, section), _bind_address(ChainMap(new, standard), section)
             if after and not before:
@@ -305,26 +305,26 @@ class _Merger:
                 "pass the packaged file unmodified",
             )
 
-    def _carried(self) -> list[Told]:
-        message = [
+    def _carried(self) -> list[ReportEntry]:
+        reported = [
             {"key": where(target), "value": _masked(target[1], value)}
             for target, (source, value) in self.chosen.items()
             if source == target
         ]
-        return message + [
+        return reported + [
             {"key": where((name, key), number), "value": _masked(key, item)}
             for name, entries in self.listeners.items()
             for number, entry in enumerate(entries)
             for key, item in entry.items()
         ]
 
-    def _renamed(self) -> list[Told]:
-        message = [
+    def _renamed(self) -> list[ReportEntry]:
+        reported = [
             {"from": where(source), "to": where(target), "value": _masked(target[1], value)}
             for target, (source, value) in self.chosen.items()
             if source != target
         ]
-        return message + [
+        return reported + [
             {"from": f"[{name}]", "to": f"[[{name}]]", "value": None}
             for name in self.listeners
             if name in self.old.single
@@ -332,17 +332,17 @@ class _Merger:
 
     def _old_default(self, place: Place, otherwise: Any) -> Any:
         """Return the old default as the binary prints it, under either name of the key, or else from the table."""
-        printed = (value for one, value in self.defaults.values.items() if keys.home(one) == place)
+        printed = (value for one, value in self.defaults.values.items() if keys.current_key(one) == place)
         return next(map(unwrap, printed), otherwise)
 
-    def _changes(self) -> list[Told]:
-        message = []
+    def _changes(self) -> list[ReportEntry]:
+        reported = []
         for change in keys.default_changes(self.source, self.target):
             old = self._old_default(change.place, change.old)
             if change.place not in self.chosen and not same(old, change.new):
                 one = {"key": where(change.place), "old": old, "new": change.new}
-                message.append({**one, "release": dotted(change.release), "consequence": change.consequence})
-        return message
+                reported.append({**one, "release": dotted(change.release), "consequence": change.consequence})
+        return reported
 
     def _passes(self, release: Release) -> bool:
         return self.source < release <= self.target
@@ -358,7 +358,7 @@ class _Merger:
         yield from self._losses()
         yield from self._newly_effective_variables()
 
-    def _backup_address(self, change: Told) -> Finding:
+    def _backup_address(self, change: ReportEntry) -> Finding:
         return finding(
             "config-backup-address",
             "warning",

@@ -11,21 +11,25 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     tsi_format_changes,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import fact, finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.check_runner import (
+    fact,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import Server
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Recovery, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 FIELD_INDEX_CHANGES = (1, 11)
 """A rollback across this version removes the field index, so the old server reads the keys of every shard again."""
 
 
-def storage(node: Facts, old: str, new: str) -> dict[str, str]:
+def storage(node: Server, old: str, new: str) -> dict[str, str]:
     """Return the storage option of node_swap for an upgrade from old to new, or for its rollback."""
     settings = {name: node["settings"][name] for name in ("data_dir", "wal_dir", "index_version")}
     return {**settings, "from_version": old, "to_version": new}
 
 
-def index_findings(node: Facts, target: str) -> list[Finding]:
+def index_findings(node: Server, target: str) -> list[Finding]:
     """Return the findings for an upgrade to target, which the node may run already."""
     found = _mixed(node) + _compacted(node)
     if same(node["version"], target):
@@ -33,13 +37,13 @@ def index_findings(node: Facts, target: str) -> list[Finding]:
     return found + _rebuild(node, node["version"], target, "info")
 
 
-def rollback_index_findings(node: Facts, kept: Facts, direction: str) -> list[Finding]:
-    """Return the findings for a rollback or recovery, none of which blocks it. kept is fleet_kept."""
+def rollback_index_findings(node: Server, kept: Recovery, direction: str) -> list[Finding]:
+    """Return the findings for a rollback or recovery, none of which blocks it."""
     change = kept["unfinished"] or (kept["last"] if direction == "rollback" else None)
     return _mixed(node) + _rebuild(node, change["source"], change["target"], "warning") if change else []
 
 
-def _types(node: Facts) -> dict[str, set[str]]:
+def _types(node: Server) -> dict[str, set[str]]:
     """Return the index types in use, by database."""
     found: dict[str, set[str]] = {}
     for shard in fact(node, "shards.shards") or ():
@@ -48,7 +52,7 @@ def _types(node: Facts) -> dict[str, set[str]]:
     return found
 
 
-def _mixed(node: Facts) -> list[Finding]:
+def _mixed(node: Server) -> list[Finding]:
     configured = fact(node, "settings.index_version")
     types = {name: used for name, used in _types(node).items() if name != "_internal"}
     mixed = [name for name, used in types.items() if len(used) > 1]
@@ -69,7 +73,7 @@ def _mixed(node: Facts) -> list[Finding]:
     ]
 
 
-def _compacted(node: Facts) -> list[Finding]:
+def _compacted(node: Server) -> list[Finding]:
     types = _types(node)
     names = [name for name in fact(node, "shards.compacted") or () if "tsi1" in types.get(name, ())]
     if not names:
@@ -85,7 +89,7 @@ def _compacted(node: Facts) -> list[Finding]:
     ]
 
 
-def _rebuild(node: Facts, old: str, new: str, severity: Severity) -> list[Finding]:
+def _rebuild(node: Server, old: str, new: str, severity: Severity) -> list[Finding]:
     before, after = release(old), release(new)
     tsi1 = [name for name, used in _types(node).items() if "tsi1" in used]
     compacted = fact(node, "shards.compacted") if after >= COMPACTS_SINCE else []

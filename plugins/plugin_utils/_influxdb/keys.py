@@ -292,7 +292,7 @@ def variable(place: Place) -> str:
     return "_".join(part for part in ("INFLUXDB", *place) if part).upper().replace("-", "_")
 
 
-def home(place: Place) -> Place:
+def current_key(place: Place) -> Place:
     """Return a key's section and name in 1.0 and later."""
     row = find(place)
     return place if row is None or row.moved_to is None else (row.moved_to, place[1])

@@ -6,16 +6,15 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
 
@@ -39,24 +38,24 @@ RAFT_BEFORE = (0, 12)
 """The first version that uses meta.db instead of raft.db."""
 
 
-def config_path(look: Facts, packaged: str = influxdb_settings.PACKAGED_PATH) -> str:
+def config_path(info: NodeInfo, packaged: str = influxdb_settings.PACKAGED_PATH) -> str:
     """Return the path of the service's configuration, given the result of node_info and the default path."""
-    served = [process["args"] for process in look["processes"] if process["service"]]
+    served = [process["args"] for process in info["processes"] if process["service"]]
     return influxdb_settings.config_path(
-        served[0] if served else [], look["service"].get("exec") or "", look["environment"], packaged
+        served[0] if served else [], info["service"].get("exec") or "", info["environment"], packaged
     )
 
 
-def configured(look: Facts, config: Facts, path: str) -> dict[str, Any]:
+def configured(info: InfluxNode, config: Facts, path: str) -> InfluxNode:
     """Add the effective settings to the result of node_info. config is a slurp result.
 
     If the file is unusable, settings is None and config_error has the reason. version is the package's, or the source version of
     an interrupted swap.
     """
-    resume = unfinished(look, SWAP_ID)
-    version = resume["source"] if resume else look["package"].get("upstream") or ""
-    node: dict[str, Any] = {
-        **look,
+    resume = unfinished(info, SWAP_ID)
+    version = resume["source"] if resume else info["package"].get("upstream") or ""
+    node: InfluxNode = {
+        **info,
         "config_path": path,
         "config_error": None,
         "settings": None,
@@ -65,13 +64,13 @@ def configured(look: Facts, config: Facts, path: str) -> dict[str, Any]:
     }
     try:
         known = version if parse(version) else UNKNOWN
-        node["settings"] = influxdb_settings.settings(slurp_text(config, path), look["environment"], known, path)
+        node["settings"] = influxdb_settings.settings(slurp_text(config, path), info["environment"], known, path)
     except FleetError as error:
         node["config_error"] = str(error)
     return node
 
 
-def served_from(node: Facts, folders: Facts, info: Facts) -> bool:
+def served_from(node: InfluxNode, folders: Facts, info: Facts) -> bool:
     """Return whether the directory scan of influxdb_node_info can be reused.
 
     It must cover the configured directories, and must not predate the server's first shard.
@@ -81,36 +80,39 @@ def served_from(node: Facts, folders: Facts, info: Facts) -> bool:
     return seen == named and bool(folders["shards"] or not info.get("shards"))
 
 
-def asked(node: Facts, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> dict[str, Any]:
+def asked(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> InfluxNode:
     """Add the results of influxdb_info and influxdb_shard_info to the node. Either may be None or a failure.
 
     old is the version of fleet_rollback_package, or "". options holds backup_kind and convert_shards.
     """
     server = info if info and "version" in info else None
-    known: dict[str, Any] = {**options, "server": server}
     files = (shards or {}).get("metastore") or {"raft": False, "meta": False, "peers": []}
-    known.update(raft_db=files["raft"], meta_db=files["meta"], peers=files["peers"])
-    known["trap"] = {} if server else _installed_over_raft(node, known, old)
-    if known["trap"]:
-        known["version"] = old
-    known["api"] = {
-        "reached": bool(server),
-        "reason": (info or {}).get("reason"),
-        "message": (info or {}).get("msg"),
+    node = {
+        **node,
+        "backup_kind": options["backup_kind"],
+        "convert_shards": options["convert_shards"],
+        "server": server,
+        "api": {"reached": bool(server), "reason": (info or {}).get("reason"), "message": (info or {}).get("msg")},
+        "raft_db": files["raft"],
+        "meta_db": files["meta"],
+        "peers": files["peers"],
     }
-    if server:
-        known["version"] = server["version"]
+    node["trap"] = {} if server else _installed_over_raft(node, old)
+    if server or node["trap"]:
+        node["version"] = server["version"] if server else old
     if shards and shards.get("formats"):
-        known["shards"] = {key: shards[key] for key in SHARDS}
-        known["shards"]["data_free"] = shards["disk"][node["settings"]["data_dir"]]["free"]
-        known["shards"]["compacted"] = shards.get("compacted", [])
-        known["owners"] = shards["owners"]
+        node["shards"] = {
+            **{key: shards[key] for key in SHARDS},
+            "data_free": shards["disk"][node["settings"]["data_dir"]]["free"],
+            "compacted": shards.get("compacted", []),
+        }
+        node["owners"] = shards["owners"]
     elif shards and "msg" in shards:
-        known["folders_error"] = shards["msg"]
-    return {**node, **known}
+        node["folders_error"] = shards["msg"]
+    return node
 
 
-def _installed_over_raft(node: Facts, known: Facts, old: str) -> dict[str, str]:
+def _installed_over_raft(node: InfluxNode, old: str) -> dict[str, str]:
     """Describe a newer version that was installed over raft.db, if the old package is available; otherwise return {}.
 
     An interrupted reinstallation of the old version counts too.
@@ -118,19 +120,19 @@ def _installed_over_raft(node: Facts, known: Facts, old: str) -> dict[str, str]:
     swap = node["state"].get("swap") or {}
     begun = str(swap.get("id") or "").startswith(REVIVAL) and swap.get("outcome") != "swapped"
     blocked = (
-        known["raft_db"] and not known["meta_db"] and bool(node["version"]) and (begun or not has_raft(node["version"]))
+        node["raft_db"] and not node["meta_db"] and bool(node["version"]) and (begun or not has_raft(node["version"]))
     )
     return {"installed": node["version"], "swap": f"{REVIVAL}{old}"} if blocked and has_raft(old) else {}
 
 
-def asked_for_names(node: Facts) -> list[str]:
+def asked_for_names(node: InfluxNode) -> list[str]:
     """Return the extra gather items for versions that hide some measurements after a restart."""
     return ["measurements"] if node["version"] and release(node["version"]) < NAMES_KEPT_SINCE else []
 
 
-def asked_again(node: Facts, info: Facts) -> dict[str, Any]:
+def asked_again(node: InfluxNode, info: Facts) -> InfluxNode:
     """Update the node with a new result of influxdb_info, unless the query failed."""
-    return {**node, "server": info} if "version" in info else dict(node)
+    return {**node, "server": info} if "version" in info else node
 
 
 def why_not(info: Facts, wanted: str) -> str:

@@ -11,9 +11,10 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.indexes import index_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
@@ -39,7 +40,7 @@ SYMPTOMS = (
 """Findings of any server that cannot start. These checks are repeated once the old version runs."""
 
 
-def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[Finding]:
+def preflight(node: InfluxNode, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[Finding]:
     """Return all findings for a node.
 
     offer describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
@@ -48,13 +49,13 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_pa
     if node["resume"]:
         return _resumable(node["resume"], target)
     if node["trap"]:
-        facts = {**node, "rollback": _rollback_source(node, rollback_package), "config_findings": []}
+        facts: InfluxNode = {**node, "rollback": _rollback_source(node, rollback_package), "config_findings": []}
         return _without_symptoms(check(facts, target))
     if parse(node["version"]) is None:  # the planner refuses an unknown version
         return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
     if same(node["version"], target):
         return _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target)
-    known: dict[str, Any] = {"rollback": _rollback_source(node, rollback_package)}
+    known: InfluxNode = {**node, "rollback": _rollback_source(node, rollback_package)}
     if "findings" in merged:
         known["config_findings"] = merged["findings"]
     elif merged.get("skipped"):
@@ -65,7 +66,7 @@ def preflight(node: Facts, target: str, offer: Facts, merged: Facts, rollback_pa
         *of_repositories(offer),
         *of_restart(node["service"]),
         *_restart_findings(node),
-        *_without_symptoms(check({**node, **known}, target)),
+        *_without_symptoms(check(known, target)),
         *index_findings(node, target),
     ]
 
@@ -91,7 +92,7 @@ def rehearsed(start: Facts) -> str:
     return mask(start.get("problem") or start.get("deprecated") or "")
 
 
-def _restart_findings(node: Facts) -> list[Finding]:
+def _restart_findings(node: InfluxNode) -> list[Finding]:
     """Return a finding if the test start of the running version failed."""
     problem = mask((node.get("rehearsal") or {}).get("problem") or "")
     if not problem:
@@ -106,7 +107,7 @@ def _restart_findings(node: Facts) -> list[Finding]:
     ]
 
 
-def _resumable(resume: Facts, target: str) -> list[Finding]:
+def _resumable(resume: Change, target: str) -> list[Finding]:
     if same(resume["target"], target):
         return []
     return [
@@ -119,13 +120,10 @@ def _resumable(resume: Facts, target: str) -> list[Finding]:
     ]
 
 
-def _rollback_source(node: Facts, package: Facts) -> dict[str, Any]:
+def _rollback_source(node: InfluxNode, package: Facts) -> dict[str, Any]:
     if "source" not in package:
-        return {"available": False, "source": "", "reason": str(package.get("msg") or "")}
+        return {"available": False, "reason": str(package.get("msg") or "")}
     if not same(str(package.get("version") or ""), node["version"]):
-        return {
-            "available": False,
-            "source": "",
-            "reason": f"fleet_rollback_package holds {package.get('version')}, the node runs {node['version']}",
-        }
-    return {"available": True, "source": package.get("source"), "reason": ""}
+        reason = f"fleet_rollback_package holds {package.get('version')}, the node runs {node['version']}"
+        return {"available": False, "reason": reason}
+    return {"available": True}

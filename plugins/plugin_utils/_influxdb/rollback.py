@@ -9,15 +9,16 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     recovery,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 
-def kept(node: Facts, restores: bool = False) -> dict[str, Any]:
+def kept(node: InfluxNode, restores: bool = False) -> Recovery:
     """Return the changes that a rollback or recovery can undo.
 
     A rollback that failed its verification can be repeated to restore the snapshot.
@@ -25,11 +26,11 @@ def kept(node: Facts, restores: bool = False) -> dict[str, Any]:
     found = recovery(node, SWAP_ID)
     change = _unverified(node) if restores and not found["unfinished"] else {}
     if change and same(change["source"], node["version"]):
-        found["unfinished"] = {key: change[key] for key in ("id", "source", "target")}
+        found["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
     return found
 
 
-def unproved(node: Facts, direction: str, restores: bool = False) -> dict[str, Any]:
+def unproved(node: InfluxNode, direction: str, restores: bool = False) -> dict[str, Any]:
     """Return the oldest change that was never verified: id, since, source and target; {} if there is none.
 
     A change that this run finishes or rolls back is verified as part of that.
@@ -39,7 +40,7 @@ def unproved(node: Facts, direction: str, restores: bool = False) -> dict[str, A
     return {} if node["resume"] or not node.get("server") or is_undone else change
 
 
-def _unverified(node: Facts) -> dict[str, Any]:
+def _unverified(node: InfluxNode) -> dict[str, Any]:
     changes = ({**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"])))
     return next(changes, {})
 

@@ -91,8 +91,8 @@ def config_path(
     The sources are the process's args (without a process, unit_exec with its variables expanded), then INFLUXDB_CONFIG_PATH, then
     the default. As in Go, the last -config wins.
     """
-    said = _from_args(args) if args else _from_command(unit_exec, environment)
-    return said or environment.get("INFLUXDB_CONFIG_PATH") or packaged
+    explicit = _from_args(args) if args else _from_command(unit_exec, environment)
+    return explicit or environment.get("INFLUXDB_CONFIG_PATH") or packaged
 
 
 def _from_args(args: Sequence[str]) -> str:
@@ -116,21 +116,21 @@ def settings(
 
     text is the configuration file, and ``what`` labels it in errors.
     """
-    look = Lookup(parse(text.removeprefix(MARK), what), environment, release(version))
-    certificate = look.text(("http", "https-certificate"), "/etc/ssl/influxdb.pem")
+    lookup = Lookup(parse(text.removeprefix(MARK), what), environment, release(version))
+    certificate = lookup.text(("http", "https-certificate"), "/etc/ssl/influxdb.pem")
     return {
         "http": {
-            "enabled": look.flag(("http", "enabled"), True),
-            **reached(look.text(("http", "bind-address"), ":8086"), "[http] bind-address"),
-            "https": look.flag(("http", "https-enabled"), False),
+            "enabled": lookup.flag(("http", "enabled"), True),
+            **reached(lookup.text(("http", "bind-address"), ":8086"), "[http] bind-address"),
+            "https": lookup.flag(("http", "https-enabled"), False),
             "certificate": certificate,
-            "key": look.text(("http", "https-private-key"), certificate),
+            "key": lookup.text(("http", "https-private-key"), certificate),
         },
-        "rpc": reached(_rpc_bind(look), "bind-address"),
-        "meta_dir": look.text(("meta", "dir"), keys.PATHS["meta", "dir"]),
-        "data_dir": look.text(("data", "dir"), keys.PATHS["data", "dir"]),
-        "wal_dir": look.text(("data", "wal-dir"), keys.PATHS["data", "wal-dir"]),
-        "index_version": look.text(("data", "index-version"), "inmem"),
+        "rpc": reached(_rpc_bind(lookup), "bind-address"),
+        "meta_dir": lookup.text(("meta", "dir"), keys.PATHS["meta", "dir"]),
+        "data_dir": lookup.text(("data", "dir"), keys.PATHS["data", "dir"]),
+        "wal_dir": lookup.text(("data", "wal-dir"), keys.PATHS["data", "wal-dir"]),
+        "index_version": lookup.text(("data", "index-version"), "inmem"),
     }
 
 
@@ -157,10 +157,10 @@ class Lookup:
             try:
                 return read(self._environment[variable])
             except ValueError as error:
-                raise _unfit(f"the environment variable {variable}", kind) from error
+                raise _wrong_type(f"the environment variable {variable}", kind) from error
         value = _fold(_fold(self._document).get(section, {}) if section else self._document).get(key, default)
         if not isinstance(value, kind):
-            raise _unfit(f"[{section}] {key}" if section else key, kind)
+            raise _wrong_type(f"[{section}] {key}" if section else key, kind)
         return value
 
 
@@ -178,10 +178,10 @@ def _flag(value: str) -> bool:
     return words[value]
 
 
-def _rpc_bind(look: Lookup) -> str:
+def _rpc_bind(lookup: Lookup) -> str:
     """Return the bind address of the backup service. 0.10 and 0.11 prefer that of [meta] (v0.10.3 cmd/influxd/run/server.go)."""
-    old = look.text(("meta", "bind-address"), ":8088") if look.release < (0, 12) else ""
-    return old or look.text(("", "bind-address"), keys.backup_address(look.release))
+    old = lookup.text(("meta", "bind-address"), ":8088") if lookup.release < (0, 12) else ""
+    return old or lookup.text(("", "bind-address"), keys.backup_address(lookup.release))
 
 
 def reached(bind: str, what: str) -> dict[str, Any]:
@@ -190,6 +190,6 @@ def reached(bind: str, what: str) -> dict[str, Any]:
     return {"host": near.host, "port": near.port, "address": str(near)}
 
 
-def _unfit(what: str, kind: type) -> FleetError:
+def _wrong_type(what: str, kind: type) -> FleetError:
     name = {bool: "true or false", str: "text in quotes"}[kind]
     return FleetError(f"{what} is not {name}", None, "correct it; influxd refuses to start with it")

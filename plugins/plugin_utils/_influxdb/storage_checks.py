@@ -11,25 +11,29 @@ from collections.abc import Callable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import Check, Target, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.check_runner import (
+    Check,
+    Target,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 LEFTOVER = re.compile(r"/[0-9]+\.tsm$")
 """Suffix of a shard that influx_tsm is still writing."""
 
-FORGOTTEN = re.compile("[ ,]")
+HIDDEN_BY_RESTART = re.compile("[ ,]")
 
 
-def _old_shards(node: Facts, target: Target) -> str | None:
-    return None if node["convert_shards"] else _told_of_old_shards(node, target)
+def _old_shards(node: InfluxNode, target: Target) -> str | None:
+    return None if node["convert_shards"] else _describe_old_shards(node, target)
 
 
-def _shards_to_convert(node: Facts, target: Target) -> str | None:
-    return _told_of_old_shards(node, target) if node["convert_shards"] else None
+def _shards_to_convert(node: InfluxNode, target: Target) -> str | None:
+    return _describe_old_shards(node, target) if node["convert_shards"] else None
 
 
-def _told_of_old_shards(node: Facts, target: Target) -> str | None:
+def _describe_old_shards(node: InfluxNode, target: Target) -> str | None:
     formats = node["shards"]["formats"]
     counts = {name: int(formats.get(name) or 0) for name in ("b1", "bz1")}
     if not any(counts.values()):
@@ -42,18 +46,18 @@ def _told_of_old_shards(node: Facts, target: Target) -> str | None:
     )
 
 
-def _old_bytes(node: Facts) -> int:
+def _old_bytes(node: InfluxNode) -> int:
     return sum(int(shard["bytes"]) for shard in node["shards"]["shards"] if shard["format"] in ("b1", "bz1"))
 
 
-def _room(node: Facts, target: Target) -> str | None:
+def _conversion_space(node: InfluxNode, target: Target) -> str | None:
     needed, free = _old_bytes(node), int(node["shards"]["data_free"])
     if not node["convert_shards"] or needed <= free:
         return None
     return f"The converted shards may need {needed:,} bytes beside the original files, and {free:,} are free in the data directory"
 
 
-def _interrupted(node: Facts, target: Target) -> str | None:
+def _interrupted(node: InfluxNode, target: Target) -> str | None:
     left = [path for path in node["shards"]["others"] if LEFTOVER.search(path)]
     if not left or node["convert_shards"]:
         return None
@@ -63,7 +67,7 @@ def _interrupted(node: Facts, target: Target) -> str | None:
     )
 
 
-def _unknown_shards(node: Facts, target: Target) -> str | None:
+def _unknown_shards(node: InfluxNode, target: Target) -> str | None:
     count = int(node["shards"]["formats"].get("unknown") or 0)
     found = [one for one in node["shards"]["shards"] if one["format"] == "unknown"]
     where = some(f"{one['database']}/{one['policy']}/{one['id']}" for one in found)
@@ -74,7 +78,7 @@ def _unknown_shards(node: Facts, target: Target) -> str | None:
     )
 
 
-def _elsewhere(node: Facts, target: Target) -> str | None:
+def _elsewhere(node: InfluxNode, target: Target) -> str | None:
     shards, server = node["shards"], node.get("server")
     if shards["elsewhere"]:
         return f"The server has data open that a restart would not find in the configured directories: {some(shards['elsewhere'])}"
@@ -84,7 +88,7 @@ def _elsewhere(node: Facts, target: Target) -> str | None:
     return f"The server lists {plural(len(named), 'shard')}, but the configured data directory has none"
 
 
-def _invalid_database_names(node: Facts, target: Target) -> str | None:
+def _invalid_database_names(node: InfluxNode, target: Target) -> str | None:
     """Report database names that 0.10 to 1.0 accept but lose at a restart, because they use them as paths (observed with 0.11.1)."""
     named = {str(one["database"]) for one in (node.get("server") or {}).get("shards", ())}
     found = sorted(name for name in named if re.search(r"[/\\]", name) or name in (".", ".."))
@@ -93,7 +97,7 @@ def _invalid_database_names(node: Facts, target: Target) -> str | None:
     return f"A restart would lose the data of {plural(len(found), 'database')} whose name is not a valid directory name: {some(found)}"
 
 
-def _misread(node: Facts, target: Target) -> str | None:
+def _misread(node: InfluxNode, target: Target) -> str | None:
     found = node["shards"]["misread"]
     if not found:
         return None
@@ -103,10 +107,13 @@ def _misread(node: Facts, target: Target) -> str | None:
     )
 
 
-def _forgotten(node: Facts, target: Target) -> str | None:
+def _hidden_measurements(node: InfluxNode, target: Target) -> str | None:
     named = (node.get("server") or {}).get("measurements") or {}
     hidden = [
-        f'"{name}" of {database}' for database in sorted(named) for name in named[database] if FORGOTTEN.search(name)
+        f'"{name}" of {database}'
+        for database in sorted(named)
+        for name in named[database]
+        if HIDDEN_BY_RESTART.search(name)
     ]
     if not hidden:
         return None
@@ -116,7 +123,7 @@ def _forgotten(node: Facts, target: Target) -> str | None:
     )
 
 
-def _tsi(node: Facts, target: Target) -> str | None:
+def _tsi(node: InfluxNode, target: Target) -> str | None:
     paths = node["shards"]["tsi1"]
     if not paths:
         return None
@@ -126,7 +133,7 @@ def _tsi(node: Facts, target: Target) -> str | None:
     )
 
 
-def _tsi_remedy(node: Facts, target: Target) -> str:
+def _tsi_remedy(node: InfluxNode, target: Target) -> str:
     tool = (
         "inmem2tsi -datadir SHARD -waldir WAL-OF-SHARD"
         if target.release < (1, 5)
@@ -138,13 +145,13 @@ def _tsi_remedy(node: Facts, target: Target) -> str:
     )
 
 
-def _exists(part: str) -> Callable[[Facts, Target], bool]:
+def _exists(part: str) -> Callable[[InfluxNode, Target], bool]:
     """A server creates its WAL directory with the first shard."""
     return lambda node, target: part != "wal" or ((node.get("owners") or {}).get(part) or {}).get("exists", True)
 
 
-def _ownership(part: str) -> Callable[[Facts, Target], str | None]:
-    def look(node: Facts, target: Target) -> str | None:
+def _ownership(part: str) -> Callable[[InfluxNode, Target], str | None]:
+    def inspect(node: InfluxNode, target: Target) -> str | None:
         owner, user = node["owners"][part], node["service"]["user"]
         if int(owner["foreign"]):
             first = f", the first of them {owner['first_foreign']}" if owner.get("first_foreign") else ""
@@ -154,11 +161,11 @@ def _ownership(part: str) -> Callable[[Facts, Target], str | None]:
             return f"{owner['path']} belongs to {owner['user']}, the service runs as {user}"
         return None
 
-    return look
+    return inspect
 
 
-def _chown(part: str) -> Callable[[Facts, Target], str]:
-    def remedy(node: Facts, target: Target) -> str:
+def _chown(part: str) -> Callable[[InfluxNode, Target], str]:
+    def remedy(node: InfluxNode, target: Target) -> str:
         service = node["service"]
         owner = f"{service['user']}:{service['group']}" if service.get("group") else service["user"]
         return f"chown -R {owner} {node['owners'][part]['path']}; the server cannot write there otherwise"
@@ -166,7 +173,7 @@ def _chown(part: str) -> Callable[[Facts, Target], str]:
     return remedy
 
 
-def _cluster(node: Facts, target: Target) -> str | None:
+def _cluster(node: InfluxNode, target: Target) -> str | None:
     peers = node["peers"]
     if len(peers) < 2:
         return None
@@ -176,13 +183,13 @@ def _cluster(node: Facts, target: Target) -> str | None:
     )
 
 
-def _trapped(node: Facts, target: Target) -> str | None:
+def _installed_over_raft(node: InfluxNode, target: Target) -> str | None:
     if not node["trap"]:
         return None
     return f"{node['trap']['installed']} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
 
 
-def _databases_on_disk(node: Facts) -> dict[str, set[str]]:
+def _databases_on_disk(node: InfluxNode) -> dict[str, set[str]]:
     """Return the databases on disk, with their retention policies."""
     named: dict[str, set[str]] = {}
     for shard in node["shards"]["shards"]:
@@ -191,7 +198,7 @@ def _databases_on_disk(node: Facts) -> dict[str, set[str]]:
     return named
 
 
-def _lost(node: Facts, target: Target) -> str | None:
+def _metastore_lost(node: InfluxNode, target: Target) -> str | None:
     named, server = _databases_on_disk(node), node.get("server")
     known = {one["name"] for one in server["metadata"]["databases"]} if server else set()
     if not named or known & set(named) or (not server and (node["raft_db"] or node["meta_db"])):
@@ -204,7 +211,7 @@ def _lost(node: Facts, target: Target) -> str | None:
     )
 
 
-def _gone(node: Facts, target: Target) -> str | None:
+def _raft_removed(node: InfluxNode, target: Target) -> str | None:
     if node["raft_db"] or not node.get("server") or release(node["version"]) >= (0, 12):
         return None
     return (
@@ -212,7 +219,7 @@ def _gone(node: Facts, target: Target) -> str | None:
     )
 
 
-def _raft_left(node: Facts, target: Target) -> str | None:
+def _raft_left(node: InfluxNode, target: Target) -> str | None:
     if not node["raft_db"] or release(node["version"]) < (0, 12):
         return None
     return (
@@ -246,7 +253,7 @@ STORAGE_CHECKS = (
         "error",
         "there is disk space for converted shards",
         ("shards.formats", "shards.shards", "shards.data_free"),
-        _room,
+        _conversion_space,
         "free disk space there",
     ),
     Check(
@@ -287,7 +294,7 @@ STORAGE_CHECKS = (
         "warning",
         "measurements keep their names over a restart",
         ("version",),
-        _forgotten,
+        _hidden_measurements,
         "nothing for the upgrade. After a rollback, they stay hidden until the next upgrade",
         lambda node, target: release(node["version"]) < NAMES_KEPT_SINCE,
     ),
@@ -297,7 +304,7 @@ STORAGE_CHECKS = (
         "a newer version left its series files",
         ("version", "shards.misread"),
         _misread,
-        "stop the service, move away these directories and their namesakes in the data directory, start it, and check the data."
+        "stop the service, move away these directories and those of the same name in the data directory, start it, and check the data."
         " The moved directories may hold recent writes",
         lambda node, target: release(node["version"]) < (1, 5),
     ),
@@ -336,15 +343,15 @@ STORAGE_CHECKS = (
         "warning",
         "a newer version was installed over raft.db",
         ("trap",),
-        _trapped,
+        _installed_over_raft,
         "this run first starts the version in fleet_rollback_package and then upgrades it",
     ),
     Check(
         "metastore-lost",
         "blocker",
-        "the metadata is there",
+        "the metadata exists",
         ("version", "raft_db", "shards.shards"),
-        _lost,
+        _metastore_lost,
         "leave the data untouched. If you have a backup of the meta directory, restore it and run again. Otherwise"
         " install 1.x elsewhere, create the databases and policies there, and move the points with influx_inspect export of"
         " 1.x, which needs no metadata",
@@ -352,9 +359,9 @@ STORAGE_CHECKS = (
     Check(
         "metastore-gone",
         "error",
-        "raft.db is there",
+        "raft.db exists",
         ("version", "raft_db"),
-        _gone,
+        _raft_removed,
         "do not stop it. Save the metadata now (influxd backup DIRECTORY) and copy the data directory. Then restore raft.db from a"
         " system backup, or restore the saved metadata with influxd restore -metadir of the same version",
     ),

@@ -10,14 +10,15 @@ import difflib
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import backup_bytes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Verification
 
 
-def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, Any]:
+def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
     """Return the planner's input for a node. package is the result of fleet_package."""
     return {
         "product": "influxdb",
@@ -34,7 +35,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, A
     }
 
 
-def disk_needed(node: Facts, package: Facts) -> int:
+def disk_needed(node: InfluxNode, package: Facts) -> int:
     """Return the peak size of the state directory: the backup, and both packages with their unpacked files."""
     if node["resume"]:
         return 0
@@ -42,7 +43,7 @@ def disk_needed(node: Facts, package: Facts) -> int:
     return packages + (backup_bytes(node["backup_kind"], node["shards"]) if node.get("shards") else 0)
 
 
-def compared(before: Facts, result: Facts) -> dict[str, Any]:
+def compared(before: Facts, result: Facts) -> Verification:
     """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
     return query_record(before, result)
 
@@ -59,5 +60,5 @@ def config_summary(merged: Facts) -> dict[str, Any]:
         diff["after_header"],
         lineterm="",
     )
-    told = {key: merged[key] for key in ("carried", "renamed", "dropped")}
-    return {**told, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}
+    changes = {key: merged[key] for key in ("carried", "renamed", "dropped")}
+    return {**changes, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}

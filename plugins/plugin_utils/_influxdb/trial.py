@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import nam
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.resources import size
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import has_raft
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
@@ -30,12 +31,12 @@ GOOD = ("passed", "partial", "ready")
 LOST = {"status": "failed", "reason": "The node became unreachable."}
 
 
-def trial_refusal(node: Facts, target: str, package: Facts) -> str:
-    """Return why a node cannot be rehearsed, or "". node is the fact influxdb_node."""
+def trial_refusal(node: InfluxNode, target: str, package: Facts) -> str:
+    """Return why a node cannot be rehearsed, or ""."""
     return _unsupported(node, target) or _unavailable(node, package)
 
 
-def _unsupported(node: Facts, target: str) -> str:
+def _unsupported(node: InfluxNode, target: str) -> str:
     version = node["version"]
     if "-c" in version or "-c" in target or len(node["peers"]) > 1:
         return "Cluster nodes cannot be rehearsed: the trial server would join the production cluster."
@@ -50,7 +51,7 @@ def _unsupported(node: Facts, target: str) -> str:
     return ""
 
 
-def _unavailable(node: Facts, package: Facts) -> str:
+def _unavailable(node: InfluxNode, package: Facts) -> str:
     if node["resume"]:
         return "An upgrade of this node is unfinished. Finish it, or run dbfleet.upgrade.recover."
     if node["config_error"] or node.get("folders_error"):

@@ -13,24 +13,25 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity, Verification
 
 SHOWN = 5
 
 
-def local_url(node: Facts) -> str:
+def local_url(node: Server) -> str:
     """Return the URL of the server as seen from its own node."""
     http = node["settings"]["http"]
     return f"{'https' if http['https'] else 'http'}://{http['address']}"
 
 
-def snapshot_option(node: Facts, restore: bool = False) -> dict[str, Any]:
+def snapshot_option(node: Server, restore: bool = False) -> dict[str, Any]:
     """Return the option snapshot of node_swap."""
     return {**{name: node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")}, "restore": restore}
 
 
-def snapshot_obstacle(node: Facts, snapshot: Facts, method: str) -> str:
+def snapshot_obstacle(node: InfluxNode, snapshot: Facts, method: str) -> str:
     """Return why the node is verified by query instead of with a snapshot, or an empty string."""
     shards = node.get("shards") or {}
     if method == "query":
@@ -87,7 +88,7 @@ def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:
     return [finding("snapshot-copy", "warning", message, "allow time for the copy")]
 
 
-def restore_findings(snapshots: Facts, node: Facts) -> list[Finding]:
+def restore_findings(snapshots: Facts, node: InfluxNode) -> list[Finding]:
     """Return the findings for a rollback that restores the snapshot. snapshots is a result of influxdb_snapshot_info."""
     if snapshots["restore_problem"]:
         message = f"The snapshot cannot be restored: {snapshots['restore_problem'].rstrip('.')}"
@@ -106,13 +107,15 @@ def stale_baseline(reason: str) -> Finding:
     return finding("rollback-baseline", "warning", message, "check the data that was written since the upgrade")
 
 
-def combined(by_snapshot: Facts, by_query: Facts, accept: Any) -> dict[str, Any]:
+def combined(by_snapshot: Verification, by_query: Verification, accept: Any) -> Verification:
     """Return one comparison record from those of both methods, either of which may be empty."""
     parts = [part for part in (by_query, by_snapshot) if part]
-    record = dict(parts[-1])
+    record = parts[-1].copy()
     if len(parts) > 1:
-        record.update({side: {**by_query[side], **by_snapshot[side]} for side in ("before", "after")})
-        record.update({key: [*by_snapshot[key], *by_query.get(key, ())] for key in ("differences", "notes")})
+        record["before"] = {**by_query["before"], **by_snapshot["before"]}
+        record["after"] = {**by_query["after"], **by_snapshot["after"]}
+        record["differences"] = [*by_snapshot["differences"], *by_query["differences"]]
+        record["notes"] = [*by_snapshot["notes"], *by_query.get("notes", ())]
         record["skipped"] = gaps(by_snapshot) + gaps(by_query)
         if by_query["differences"]:
             record["sentence"] = plural(len(record["differences"]), "difference")
@@ -125,7 +128,7 @@ def combined(by_snapshot: Facts, by_query: Facts, accept: Any) -> dict[str, Any]
     return record
 
 
-def missing(change: Facts, comparison: Facts) -> list[Finding]:
+def missing(change: Facts, comparison: Verification) -> list[Finding]:
     """Return the finding for an earlier change that still cannot be verified."""
     since = datetime.fromtimestamp(change["since"], tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
     name = f"change from {change['source']} to {change['target']} of {since}"

@@ -9,10 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 REFUSALS: Mapping[str, str] = {
     "backend": "balancer-server",
@@ -51,13 +50,13 @@ def _last(look: Facts) -> Finding:
     )
 
 
-def leaving(node: Facts, looks: Sequence[Facts]) -> dict[str, Any]:
+def leaving(node: EnterpriseNode, looks: Sequence[Facts]) -> dict[str, Any]:
     """Add to the node's drain list (out) the balancers in which it is enabled and another server is up."""
     found = [_name(look["item"]) for look in looks if not look["server"]["out"] and look["others_up"]]
     return {**node, "out": [*node["out"], *(one for one in found if one not in node["out"])]}
 
 
-def left(balancers: Sequence[Facts], node: Facts) -> list[Facts]:
+def left(balancers: Sequence[Facts], node: EnterpriseNode) -> list[Facts]:
     """Return the balancers in which a run drained the node."""
     return [one for one in balancers if _name(one) in node["out"]]
 

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import (
     DATA,
     kept,
@@ -19,10 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     rewrites_metadata,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
-
-Facts = Mapping[str, Any]
 
 OF_SHARDS = ("shard-copies-missing", "shard-copy-single", "shard-unowned")
 """The problems of influxdb_cluster_info that concern shards rather than members."""
@@ -43,7 +41,7 @@ NEEDS_SECRET = (1, 6, 4)
 
 
 def preflight(
-    node: Facts, target: str, cluster: Facts, handoff: Facts, hosts: Sequence[Facts], offer: Facts
+    node: EnterpriseNode, target: str, cluster: Facts, handoff: Facts, hosts: Sequence[EnterpriseNode], offer: Facts
 ) -> list[Finding]:
     """Return a node's findings, except those of the package manager.
 
@@ -74,7 +72,7 @@ def preflight(
     ]
 
 
-def against_the_way_back(node: Facts) -> list[Finding]:
+def against_the_way_back(node: EnterpriseNode) -> list[Finding]:
     """Return the blockers of a joint rollback."""
     change = kept(node)["last"]
     if not change or product(node) != "influxdb_enterprise":
@@ -102,13 +100,13 @@ def against_the_way_back(node: Facts) -> list[Finding]:
     return []
 
 
-def _names(node: Facts) -> set[str]:
+def _names(node: EnterpriseNode) -> set[str]:
     """Return every address by which a cluster problem may name the node."""
     told = {node["member"][name] for name in ("address", "tcp_address") if name in node["member"]}
     return told | {f"{node['address']['host']}:{node['address']['port']}"}
 
 
-def _of_package(node: Facts, offer: Facts) -> list[Finding]:
+def _of_package(node: EnterpriseNode, offer: Facts) -> list[Finding]:
     name = node["package"]["name"]
     if offer.get("name", name) == name:
         return []
@@ -127,7 +125,7 @@ def _of_service(service: Facts) -> list[Finding]:
     return [finding("service-unknown", "error", f"There is no service {name}", remedy)]
 
 
-def _of_secret(node: Facts, target: str) -> list[Finding]:
+def _of_secret(node: EnterpriseNode, target: str) -> list[Finding]:
     settings = node["settings"]
     if (
         not settings.get("auth")
@@ -147,7 +145,7 @@ def _of_secret(node: Facts, target: str) -> list[Finding]:
     ]
 
 
-def of_key(node: Facts, target: str, result: Facts) -> list[Finding]:
+def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
     """Return the finding where a version would not start with a node's private key. result is that of stat, {} or skipped without HTTPS."""
     mode = (result.get("stat") or {}).get("mode")
     if not release(node["version"]) < CHECKS_KEYS <= release(target) or not mode or not int(mode, 8) & NOT_THE_OWNERS:
@@ -174,7 +172,7 @@ def refused(id_: str, result: Facts, mending: str = "") -> Finding:
     return finding(id_, "error", message, mending or remedy or "fix that and run again")
 
 
-def _of_members(node: Facts, cluster: Facts, hosts: Sequence[Facts]) -> list[Finding]:
+def _of_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[EnterpriseNode]) -> list[Finding]:
     """Return a finding if the inventory and the cluster have different members."""
     if not node["member"]:
         others = some(one["address"] for one in cluster["members"] if one["kind"] == node["kind"])
@@ -240,7 +238,7 @@ def _member_problems(cluster: Facts) -> list[str]:
     return [str(one["message"]) for one in cluster["problems"] if one["id"] not in OF_SHARDS]
 
 
-def not_settled(cluster: Facts, node: Facts, version: str) -> str:
+def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
     """Return why the node has not rejoined with this version, or "". Without a version, a leader is enough.
 
     cluster is the result of influxdb_cluster_info, failed or not. Shard problems existed before and are ignored.

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import a
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
     read_note,
@@ -23,10 +24,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Recovery, Verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
-
-Facts = Mapping[str, Any]
 
 META, DATA = "meta", "data"
 
@@ -49,19 +49,19 @@ RANKS = 1000
 """The range of fleet_rank within each group: meta followers, the leader, data nodes."""
 
 
-def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> dict[str, Any]:
+def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> EnterpriseNode:
     """Select the meta or the data node from the result of node_info, and add the keys kind and combined.
 
     A custom package may hold both binaries, so an existing service and a running process decide. On a combined host, which has
     both nodes, instance (fleet_instance) selects one.
     """
-    both = [{**seen["node"], "kind": META}, {**seen["node"], **seen["others"][0], "kind": DATA}]
+    both: list[Any] = [{**seen["node"], "kind": META}, {**seen["node"], **seen["others"][0], "kind": DATA}]
     if instance not in ("", META, DATA):
         raise FleetError(f"fleet_instance is {instance!r}", "meta or data")
     found = [one for one in both if one["package"]["installed"]]
     for sign in (_has_service,) if instance else (_has_service, _serves):
         found = [one for one in found if sign(one)] or found
-    selected = [one for one in found if instance in ("", one["kind"])]
+    selected: list[EnterpriseNode] = [one for one in found if instance in ("", one["kind"])]
     if not selected:
         packages = " or ".join(dict.fromkeys(one["package"]["name"] for one in both if instance in ("", one["kind"])))
         raise FleetError(
@@ -75,7 +75,7 @@ def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> dict[str, A
     return {**selected[0], "combined": combined}
 
 
-def _require_separation(found: Sequence[Facts], instance: str, state_dir: str) -> None:
+def _require_separation(found: Sequence[EnterpriseNode], instance: str, state_dir: str) -> None:
     if not instance or not state_dir.rstrip("/").endswith(instance):
         raise FleetError(
             "The host runs a meta node and a data node, which are upgraded separately",
@@ -89,20 +89,20 @@ def _require_separation(found: Sequence[Facts], instance: str, state_dir: str) -
         )
 
 
-def _has_service(look: Facts) -> bool:
+def _has_service(look: EnterpriseNode) -> bool:
     return bool(look["service"]["exists"])
 
 
-def _serves(look: Facts) -> bool:
+def _serves(look: EnterpriseNode) -> bool:
     return any(process["service"] for process in look["processes"])
 
 
-def config_path(look: Facts) -> str:
+def config_path(look: EnterpriseNode) -> str:
     """Return the path of the configuration that the node's service reads."""
     return influxdb.config_path(look, CONFIGURATIONS[look["kind"]])
 
 
-def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> dict[str, Any]:
+def configured(look: EnterpriseNode, config: Facts, path: str, host: str, out: Facts) -> EnterpriseNode:
     """Return the node with its effective settings. config and out are the slurped configuration and drain marker.
 
     installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
@@ -110,7 +110,7 @@ def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> 
     resume = unfinished(look, SWAP_ID)
     installed = look["package"]["upstream"]
     settings = _settings(look, slurp_text(config, path), installed, path)
-    node = {
+    node: EnterpriseNode = {
         **look,
         "config_path": path,
         "settings": settings,
@@ -123,13 +123,13 @@ def configured(look: Facts, config: Facts, path: str, host: str, out: Facts) -> 
     return node if resume or not _was_stopped_for_rollback(look) else {**node, "resume": kept(node)["last"]}
 
 
-def _was_stopped_for_rollback(look: Facts) -> bool:
+def _was_stopped_for_rollback(look: EnterpriseNode) -> bool:
     """Return whether a joint rollback stopped this node and was interrupted before changing it."""
     last = (look["state"]["journal"] or {"last": {}})["last"]
     return not look["service"]["active"] and last.get("phase") == "rollback" and last.get("status") != "ok"
 
 
-def _settings(look: Facts, text: str, installed: str, path: str) -> dict[str, Any]:
+def _settings(look: EnterpriseNode, text: str, installed: str, path: str) -> dict[str, Any]:
     found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), look["environment"], release(installed))
     if look["kind"] == DATA:
         settings = influxdb_settings.settings(text, look["environment"], installed, path)
@@ -148,24 +148,24 @@ def _settings(look: Facts, text: str, installed: str, path: str) -> dict[str, An
     }
 
 
-def product(node: Facts) -> str:
+def product(node: EnterpriseNode) -> str:
     """Return which of the two products a node is of, by its version."""
     return "influxdb_cluster" if is_open_cluster(node["installed"]) else "influxdb_enterprise"
 
 
-def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
+def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[EnterpriseNode]:
     """Return the records of the hosts that were inspected."""
     return [
         hostvars[host]["influxdb_enterprise_node"] for host in hosts if "influxdb_enterprise_node" in hostvars[host]
     ]
 
 
-def addresses(found: Sequence[Facts], kind: str) -> list[dict[str, Any]]:
+def addresses(found: Sequence[EnterpriseNode], kind: str) -> list[dict[str, Any]]:
     """Return the HTTP addresses of the nodes of one kind."""
     return [one["address"] for one in found if one["kind"] == kind]
 
 
-def endpoints(found: Sequence[Facts]) -> list[dict[str, Any]]:
+def endpoints(found: Sequence[EnterpriseNode]) -> list[dict[str, Any]]:
     """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
     return [
         {**one["address"], "address": one["member"]["address"], "ssl": one["settings"]["http"]["https"]}
@@ -174,23 +174,23 @@ def endpoints(found: Sequence[Facts]) -> list[dict[str, Any]]:
     ]
 
 
-def started_uniform(found: Sequence[Facts]) -> bool:
+def started_uniform(found: Sequence[EnterpriseNode]) -> bool:
     """Return whether the run found one version installed on all data nodes, and no interrupted change."""
     data = [one for one in found if one["kind"] == DATA]
     return len({one["installed"] for one in data}) == 1 and not any(one["resume"] for one in data)
 
 
-def speaks_https(found: Sequence[Facts], kind: str) -> bool:
+def speaks_https(found: Sequence[EnterpriseNode], kind: str) -> bool:
     """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
     return any(one["settings"]["http"]["https"] for one in found if one["kind"] == kind)
 
 
-def in_cluster(node: Facts, cluster: Facts, names: Sequence[str]) -> dict[str, Any]:
+def in_cluster(node: EnterpriseNode, cluster: Facts, names: Sequence[str]) -> EnterpriseNode:
     """Return the node with what its cluster knows of it: member, whether it leads the meta nodes, and who else is a member.
 
     cluster is the result of influxdb_cluster_info, failed or not; names are those that the host has for Ansible.
     """
-    named = {**node, "names": [name.lower() for name in (node["machine"]["hostname"], *names)]}
+    named: EnterpriseNode = {**node, "names": [name.lower() for name in (node["machine"]["hostname"], *names)]}
     member = member_in(cluster, named)
     return {
         **named,
@@ -211,7 +211,7 @@ def member_in(cluster: Facts, node: Facts) -> dict[str, Any]:
     return dict(found[0]) if len(found) == 1 else {}
 
 
-def proved(node: Facts, cluster: Facts) -> dict[str, Any]:
+def proved(node: EnterpriseNode, cluster: Facts) -> Verification:
     """Return a meta node's comparison record: the member list before and after."""
     before, after = node["members"], _names(cluster)
     lost = [f"{name} is no longer a member" for name in before if name not in after]
@@ -237,7 +237,7 @@ def _short(host: str) -> str:
     return host if host.replace(".", "").isdigit() else host.partition(".")[0]
 
 
-def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str) -> dict[str, Any]:
+def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direction: str) -> NodeSummary:
     """Return the node for the planner.
 
     The upgrade order is meta followers, the leader, data nodes. A rollback reverses it, because data nodes must not be newer than meta
@@ -261,17 +261,17 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, direction: str
     }
 
 
-def kept(node: Facts) -> dict[str, Any]:
+def kept(node: EnterpriseNode) -> Recovery:
     """Return the unfinished and the last change, for recovery and rollback."""
     return recovery(node, SWAP_ID)
 
 
-def runs(node: Facts, version: str) -> bool:
+def runs(node: EnterpriseNode, version: str) -> bool:
     """Return whether a node has a version, which may be given with one of its numbers or both."""
     return same(node["version"], version)
 
 
-def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
+def ready(node: EnterpriseNode, version: str, timeout: int) -> dict[str, Any]:
     """Return the readiness probe for node_swap. A meta node's version is checked later, through the cluster."""
     if node["kind"] == DATA:
         return influxdb_arguments.ready(node, version, timeout)
@@ -281,7 +281,7 @@ def ready(node: Facts, version: str, timeout: int) -> dict[str, Any]:
     return probe if product(node) == "influxdb_cluster" else status
 
 
-def folders(node: Facts) -> list[str]:
+def folders(node: EnterpriseNode) -> list[str]:
     """Return the directories whose owner and mode have to outlast the installation of a package."""
     settings = node["settings"]
     return [
@@ -290,18 +290,18 @@ def folders(node: Facts) -> list[str]:
     ]
 
 
-def rewrites_metadata(node: Facts, old: str, new: str) -> bool:
+def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:
     """Return whether the version old does not read the metadata that the version new writes."""
     return product(node) == "influxdb_enterprise" and release(old) < METADATA_SINCE <= release(new)
 
 
-def needs_joint_rollback(node: Facts, old: str, new: str) -> bool:
+def needs_joint_rollback(node: EnterpriseNode, old: str, new: str) -> bool:
     """Return whether the old version cannot read the metadata or the hinted handoff queues of the new one."""
     changes_queues = product(node) == "influxdb_enterprise" and release(old) < HANDOFF_SINCE <= release(new)
     return changes_queues or rewrites_metadata(node, old, new)
 
 
-def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
+def left_by_new(node: EnterpriseNode, old: str, new: str) -> list[dict[str, str]]:
     """Return what node_swap has to move away in a rollback of a data node from the version new to old.
 
     A version of InfluxDB Enterprise writes the files of the InfluxDB of the same number. All of InfluxDB Cluster are made of InfluxDB 1.8.
@@ -313,7 +313,7 @@ def left_by_new(node: Facts, old: str, new: str) -> list[dict[str, str]]:
     )
 
 
-def unknown_shards(node: Facts, found: Facts, cluster: Facts) -> list[dict[str, str]]:
+def unknown_shards(node: EnterpriseNode, found: Facts, cluster: Facts) -> list[dict[str, str]]:
     """Return left_by_new entries for the shards that restored metadata does not list, because their ids would be reused.
 
     found is the result of influxdb_shard_info, cluster that of influxdb_cluster_info.
@@ -333,13 +333,13 @@ def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -
     changes = {one["name"]: one["backup_id"] for one in plan["nodes"] if one["state"] == "upgrade"}
     found = []
     for host in hosts:
-        node = hostvars[host].get("influxdb_enterprise_node") or {}
+        node: Any = hostvars[host].get("influxdb_enterprise_node") or {}
         if node.get("kind") == DATA:
             found.append({"host": host, "id": changes.get(host) or unproved(node).get("id", "")})
     return [one for one in found if one["id"]]
 
 
-def unproved(node: Facts) -> dict[str, Any]:
+def unproved(node: EnterpriseNode) -> dict[str, Any]:
     """Return id, since, source and target of the oldest unverified change, or {}."""
     changes = [{**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"]))]
     return changes[0] if changes and not node["resume"] else {}

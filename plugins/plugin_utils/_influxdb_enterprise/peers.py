@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import (
     DATA,
     META,
@@ -95,7 +96,7 @@ def _address(member: Facts, cluster: Facts, hosts: Sequence[Facts]) -> str:
 
 
 def peer_findings(
-    node: Facts, cluster: Facts, outside: Sequence[Facts], target: str, direction: str, backup: str
+    node: EnterpriseNode, cluster: Facts, outside: Sequence[Facts], target: str, direction: str, backup: str
 ) -> list[Finding]:
     """Return the findings about changing this node without its peers."""
     addresses = {one["member"].get("address") for one in outside}
@@ -118,7 +119,7 @@ def peer_findings(
     return found
 
 
-def _rollback_findings(node: Facts, members: Sequence[Facts], change: Facts) -> list[Finding]:
+def _rollback_findings(node: EnterpriseNode, members: Sequence[Facts], change: Facts) -> list[Finding]:
     ahead = [one for one in members if release(number(one["version"])) > release(change["source"])]
     if ahead and needs_joint_rollback(node, change["source"], change["target"]):
         message = f"All nodes must roll back to {change['source']} together. Not in this run: {some(one['address'] for one in ahead)}"
@@ -129,7 +130,7 @@ def _rollback_findings(node: Facts, members: Sequence[Facts], change: Facts) -> 
     return _deferred(node, ahead)
 
 
-def _deferred(node: Facts, different: Sequence[Facts]) -> list[Finding]:
+def _deferred(node: EnterpriseNode, different: Sequence[Facts]) -> list[Finding]:
     if node["kind"] != DATA or not (data := _listed(different, DATA)):
         return []
     message = f"Queries can be incomplete, and the data cannot be verified, while other data nodes run another version: {data}"

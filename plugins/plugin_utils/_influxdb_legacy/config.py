@@ -50,7 +50,7 @@ class _Table:
     def texts(self, key: str) -> list[str]:
         values: list[Any] = self._get(key, list)
         if not all(isinstance(value, str) for value in values):
-            raise _wrong_type(self._where(key), "a list of texts")
+            raise _wrong_type(self._where(key), "a list of strings")
         return values
 
     def table(self, key: str) -> _Table:
@@ -88,12 +88,12 @@ def settings(text: str, path: str) -> dict[str, Any]:
     api: port; ssl_port and ssl_cert, both None unless there is a certificate, which HTTPS needs, and
     ssl_port None where the system chooses the port; bind_address, where "" means every address, as 0.0.0.0 does.
     ports: raft, protobuf and admin. A port is None where none is set.
-    storage_dir, raft_dir, wal_dir, log_file: as written, "" where not set; relative ones begin where the server is started.
+    storage_dir, raft_dir, wal_dir, log_file: as written, "" where not set; relative paths start at the server's working directory.
     data_dir: the common parent of db and raft, None for any other layout.
     log_level: debug, info, warn or error; any other word is debug for the server.
-    seed_servers: HOST:PORT of raft; hostname: "" where the machine's own counts.
+    seed_servers: HOST:PORT of raft; hostname: "" for the machine's host name.
     listeners: the input plugins that are enabled, of graphite, udp and udp_servers.
-    sharding: replication_factor (copies), short_term and long_term, each with duration (such as 7d) and split (shards for each
+    sharding: replication_factor (replicas), short_term and long_term, each with duration (such as 7d) and split (shards for each
     duration), and split_random, the expressions of both; None where the file has no such section, as in 0.8.
 
     Raises FleetError if the server would not start with it.
@@ -223,8 +223,8 @@ def quiet(text: str, port: int) -> str:
     if settings(result, what) != {**before, "api": api, "listeners": []}:
         raise FleetError(
             "The configuration cannot be changed to keep clients out",
-            "a text that names each setting once",
-            "see whether [api] has one key in two spellings, such as port and Port",
+            "a file that sets each key once",
+            "check whether [api] has one key in two spellings, such as port and Port",
             reason="configuration",
         )
     return result
@@ -242,7 +242,7 @@ def _refuse_port(file: _Table, port: int) -> None:
 
 
 def _other_ports(file: _Table) -> Iterator[tuple[str, int]]:
-    """Yield every port of the file but that of the API, whether it is in use or not: a client may know it."""
+    """Yield every configured port except the API's. Clients may also send to a disabled one."""
     plugins = file.table("input_plugins")
     tables = [file.table("admin"), file.table("raft"), *(one for name in _PLUGINS for one in plugins.tables(name))]
     yield from ((f"[{table.name}] port", table.number("port")) for table in tables)

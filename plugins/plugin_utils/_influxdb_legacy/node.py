@@ -22,7 +22,13 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Node,
+    NodeInfo,
+    NodeSummary,
+    Recovery,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
@@ -31,20 +37,30 @@ MIGRATES = "influxdb_legacy"
 """The path that migrates data. The other one only changes the version."""
 
 
-def looked_at(look: Facts, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> dict[str, Any]:
-    """Return node_info's result with the effective settings and any unfinished upgrade.
+class LegacyNode(Node):
+    """The fact influxdb_legacy_node."""
 
-    config and note are slurp results; hosts are the cluster members in this run. If the file is unusable, settings is None and
-    config_error is set. During an unfinished upgrade, version is the source version.
-    """
-    resume = read_note(note) or unfinished(look, SWAP_ID)
-    installed = canonical(look["package"].get("upstream") or "")
-    node: dict[str, Any] = {
-        **look,
+    config_path: str
+    config_error: str | None
+    settings: Any  # see config.settings(); None if the configuration is unusable
+    hosts: list[str]  # the cluster members in this run
+    installed: str  # the package's version; during an unfinished upgrade, version is the source version
+    server: Any  # version, metadata, shards and storage from influxdb_legacy_info; None if the query failed
+    api: Facts  # the reason and message of that failure
+
+
+def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
+    """Return node_info's result with the effective settings and any unfinished upgrade. config and note are slurp results."""
+    resume = unfinished(info, SWAP_ID)
+    if marker := read_note(note):
+        resume = {"id": marker["id"], "source": marker["source"], "target": marker["target"]}
+    installed = canonical(info["package"].get("upstream") or "")
+    node: LegacyNode = {
+        **info,
         "config_path": path,
         "config_error": None,
         "settings": None,
-        "resume": resume or None,
+        "resume": resume,
         "hosts": list(hosts),
         "installed": installed,
         "version": resume["source"] if resume else installed,
@@ -58,12 +74,12 @@ def looked_at(look: Facts, config: Facts, path: str, note: Facts, hosts: Sequenc
     return node
 
 
-def asked(node: Facts, answer: Facts) -> dict[str, Any]:
+def asked(node: LegacyNode, result: Facts) -> LegacyNode:
     """Add the result of influxdb_legacy_info, which may have failed."""
-    if "version" not in answer or "metadata" not in answer:
-        return {**node, "server": None, "api": {"reason": answer.get("reason"), "message": answer.get("msg")}}
-    version = node["version"] if node["resume"] else answer["version"]
-    parts = {part: answer[part] for part in ("version", "metadata", "shards", "storage")}
+    if "version" not in result or "metadata" not in result:
+        return {**node, "server": None, "api": {"reason": result.get("reason"), "message": result.get("msg")}}
+    version = node["version"] if node["resume"] else result["version"]
+    parts = {part: result[part] for part in ("version", "metadata", "shards", "storage")}
     return {**node, "version": version, "server": parts}
 
 
@@ -86,16 +102,16 @@ def address(config: Facts, path: str, host: str) -> dict[str, Any]:
     return {"host": host.strip("[]") or own, "port": port, "ssl": ssl, "certificate": certificate}
 
 
-def ready(place: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any]:
+def ready(api: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any]:
     """Return node_swap's readiness probe for an address(). Without ca_path, HTTPS pins the server's own certificate."""
-    scheme = "https" if place["ssl"] else "http"
-    host = f"[{place['host']}]" if ":" in place["host"] else place["host"]
-    asked_at = {"url": f"{scheme}://{host}:{place['port']}/ping", "version": version, "timeout": timeout}
-    trust = {"ca_path": ca_path} if ca_path else {"certificate": place.get("certificate")}
-    return {**asked_at, **trust} if place["ssl"] and any(trust.values()) else asked_at
+    scheme = "https" if api["ssl"] else "http"
+    host = f"[{api['host']}]" if ":" in api["host"] else api["host"]
+    probe = {"url": f"{scheme}://{host}:{api['port']}/ping", "version": version, "timeout": timeout}
+    trust = {"ca_path": ca_path} if ca_path else {"certificate": api.get("certificate")}
+    return {**probe, **trust} if api["ssl"] and any(trust.values()) else probe
 
 
-def kept_paths(node: Facts, path_id: str, kind: str) -> list[str]:
+def kept_paths(node: LegacyNode, path_id: str, kind: str) -> list[str]:
     """Return the directories that the swap copies and every rollback restores, smallest first.
 
     0.8 opens old shards for writing, so hard links would not protect them. none-acknowledged omits the shards.
@@ -108,7 +124,7 @@ def kept_paths(node: Facts, path_id: str, kind: str) -> list[str]:
     return [*logs, *([new] if kind == "copy" else [])]
 
 
-def summary(node: Facts, package: Facts, cluster: str, rank: int, kind: str) -> dict[str, Any]:
+def summary(node: LegacyNode, package: Facts, cluster: str, rank: int, kind: str) -> NodeSummary:
     """Return the node as the engine's planner reads it. package is the result of fleet_package."""
     packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
     return {
@@ -124,21 +140,20 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int, kind: str) -> 
     }
 
 
-def _shard_bytes(node: Facts) -> int:
+def _shard_bytes(node: LegacyNode) -> int:
     if not node["server"]:
         return 0
     kind = "new_shards" if is_08(node["version"]) else "old_shards"
     return sum(shard["bytes"] for shard in node["server"]["storage"][kind])
 
 
-def kept(node: Facts) -> dict[str, Any]:
+def kept(node: LegacyNode) -> Recovery:
     """Return the unfinished and the last finished change, for recover and rollback."""
-    resume = node["resume"]
-    change = {key: resume[key] for key in ("id", "source", "target")} if resume else None
-    return recovery({**node, "resume": change, "version": node["installed"]}, SWAP_ID)
+    node = {**node, "version": node["installed"]}
+    return recovery(node, SWAP_ID)
 
 
-def swap_due(node: Facts, planned: Facts) -> bool:
+def swap_due(node: LegacyNode, planned: Facts) -> bool:
     """Return whether the package swap is still to be done."""
     swap = node["state"].get("swap") or {}
     ended = swap.get("id") == planned["backup_id"] and swap.get("outcome") == "swapped" and swap.get("finished")

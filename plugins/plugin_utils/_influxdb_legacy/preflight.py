@@ -15,21 +15,26 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
     check_settings,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import MIGRATES, is_08, kept_paths
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
+    MIGRATES,
+    LegacyNode,
+    is_08,
+    kept_paths,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.spaces import check_spaces
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.verification import is_proved
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_way_back, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 NEW_DATA = 1.2
 """Required free space as a multiple of the old shards' size."""
 
 DF_LINE = re.compile(r"\s[0-9]+\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/")
-"""How a line of df -Pk ends. The name of the device before it may have blanks."""
+"""The end of a line of df -Pk. The device name before it may contain spaces."""
 
 
-def preflight(node: Facts, target: str, requested: Facts) -> list[Finding]:
+def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     """Return the findings before an upgrade.
 
     requested: name (of the host), given (shard spaces), pause, forks, room (result of df -Pk), now (Unix time), proofs (paths of
@@ -44,15 +49,15 @@ def preflight(node: Facts, target: str, requested: Facts) -> list[Finding]:
     if resume or found or same(node["version"], target):
         return found
     found += [*_check_cluster(node, int(requested["forks"])), *of_way_back(requested["way_back"])]
-    of_file = check_settings(node["settings"])
+    config_findings = check_settings(node["settings"])
     if is_08(node["version"]):  # only the layout matters, for finding the shards
         return [
             *found,
-            *(one for one in of_file if one["id"] == "layout"),
+            *(one for one in config_findings if one["id"] == "layout"),
             *_check_migration(node, requested["proofs"]),
         ]
     found += [
-        *of_file,
+        *config_findings,
         *_check_storage(node),
         *_check_disk_space(node, requested["room"]),
         *_check_mounts(node, requested["room"]),
@@ -80,7 +85,7 @@ API_FAILURES: Mapping[str, tuple[str, str]] = {
 """Finding id and remedy by the failure reason of influxdb_legacy_info."""
 
 
-def _check_service(node: Facts) -> Iterator[Finding]:
+def _check_service(node: LegacyNode) -> Iterator[Finding]:
     service = node["service"]
     if not service["exists"]:
         yield finding(
@@ -98,7 +103,7 @@ def _check_service(node: Facts) -> Iterator[Finding]:
         )
 
 
-def _check_config(node: Facts) -> Iterator[Finding]:
+def _check_config(node: LegacyNode) -> Iterator[Finding]:
     if node["config_error"]:
         yield finding(
             "config-unusable",
@@ -108,7 +113,7 @@ def _check_config(node: Facts) -> Iterator[Finding]:
         )
 
 
-def _other_target(resume: Facts) -> Finding:
+def _other_target(resume: Change) -> Finding:
     return finding(
         "swap-unfinished",
         "error",
@@ -117,7 +122,7 @@ def _other_target(resume: Facts) -> Finding:
     )
 
 
-def _api_failure(node: Facts) -> Finding:
+def _api_failure(node: LegacyNode) -> Finding:
     reason = node["api"]["reason"]
     id_, remedy = API_FAILURES.get(reason, API_FAILURES["unreachable"])
     message = (
@@ -128,7 +133,7 @@ def _api_failure(node: Facts) -> Finding:
     return finding(id_, "error", message, remedy)
 
 
-def _check_cluster(node: Facts, forks: int) -> Iterator[Finding]:
+def _check_cluster(node: LegacyNode, forks: int) -> Iterator[Finding]:
     servers, hosts = node["server"]["metadata"]["servers"], node["hosts"]
     if servers != len(hosts):
         yield finding(
@@ -147,7 +152,7 @@ def _check_cluster(node: Facts, forks: int) -> Iterator[Finding]:
         )
 
 
-def _check_storage(node: Facts) -> Iterator[Finding]:
+def _check_storage(node: LegacyNode) -> Iterator[Finding]:
     storage = node["server"]["storage"]
     if not storage["raft"]:
         yield finding(
@@ -173,9 +178,9 @@ def _check_storage(node: Facts) -> Iterator[Finding]:
         )
 
 
-def _check_mounts(node: Facts, room: Facts) -> Iterator[Finding]:
+def _check_mounts(node: LegacyNode, df: Facts) -> Iterator[Finding]:
     """A rollback renames these directories, which is impossible for a mount point."""
-    lines = room.get("stdout_lines") or []
+    lines = df.get("stdout_lines") or []
     found = [path for path in kept_paths(node, MIGRATES, "copy") if any(line.endswith(f" {path}") for line in lines)]
     if found:
         yield finding(
@@ -186,8 +191,8 @@ def _check_mounts(node: Facts, room: Facts) -> Iterator[Finding]:
         )
 
 
-def _check_disk_space(node: Facts, room: Facts) -> Iterator[Finding]:
-    directory, free = node["settings"]["storage_dir"], _free(room)
+def _check_disk_space(node: LegacyNode, df: Facts) -> Iterator[Finding]:
+    directory, free = node["settings"]["storage_dir"], _free(df)
     needed = int(NEW_DATA * sum(shard["bytes"] for shard in node["server"]["storage"]["old_shards"]))
     if needed <= (free or 0):
         return
@@ -211,13 +216,13 @@ def _check_pause(pause: str) -> Iterator[Finding]:
         yield finding("pause", "error", f"influxdb_legacy_{found}", "use a Go duration, such as 0s, 100ms or 1m30s")
 
 
-def _free(room: Facts) -> int | None:
+def _free(df: Facts) -> int | None:
     """Return the free bytes of the first path in the output of df -Pk, or None."""
-    found = DF_LINE.search(next(iter((room.get("stdout_lines") or [])[1:]), ""))
+    found = DF_LINE.search(next(iter((df.get("stdout_lines") or [])[1:]), ""))
     return 1024 * int(found["free"]) if found else None
 
 
-def _check_spaces(node: Facts, requested: Facts) -> list[Finding]:
+def _check_spaces(node: LegacyNode, requested: Facts) -> list[Finding]:
     """Shard spaces belong to the cluster, so only its first node reports them."""
     if requested["name"] != node["hosts"][0]:
         return []
@@ -233,7 +238,7 @@ def _check_spaces(node: Facts, requested: Facts) -> list[Finding]:
     )
 
 
-def _check_future_points(node: Facts, now: int) -> Iterator[Finding]:
+def _check_future_points(node: LegacyNode, now: int) -> Iterator[Finding]:
     """The migration's query ends at the present time. A shard that starts within the hour may just be precreated."""
     future = [shard["id"] for shard in node["server"]["shards"] if shard["start"] > now + 3600]
     if future:
@@ -246,7 +251,7 @@ def _check_future_points(node: Facts, now: int) -> Iterator[Finding]:
         )
 
 
-def _check_migration(node: Facts, proofs: Sequence[str]) -> Iterator[Finding]:
+def _check_migration(node: LegacyNode, proofs: Sequence[str]) -> Iterator[Finding]:
     """0.8.4 and later cannot migrate, so nothing of 0.7 may be left."""
     old = node["server"]["storage"]["old_shards"]
     unmarked = [shard["id"] for shard in old if not shard["marked"]]
@@ -262,5 +267,5 @@ def _check_migration(node: Facts, proofs: Sequence[str]) -> Iterator[Finding]:
             "migration-unproved",
             "blocker",
             "The shards of 0.7 are marked as migrated, but the migration was not verified",
-            "compare the data with that of 0.7; then put migration-unproved into fleet_accept",
+            "compare the data with that of 0.7; then add migration-unproved to fleet_accept",
         )

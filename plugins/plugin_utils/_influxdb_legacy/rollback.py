@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import is_migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import LegacyNode, is_migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
 
 
-def absent(node: Facts, note: Facts) -> list[Finding]:
+def absent(node: LegacyNode, note: Facts) -> list[Finding]:
     """Report members that took part in a change but are missing from this run. note: its cluster.json, or {}."""
     missing = [name for name in note.get("nodes", ()) if name not in node["hosts"]]
     if not missing:
@@ -29,7 +29,7 @@ def absent(node: Facts, note: Facts) -> list[Finding]:
     ]
 
 
-def lost_on_the_way_back(node: Facts, change: Facts, seen: Facts) -> list[Finding]:
+def lost_on_the_way_back(node: LegacyNode, change: Change, seen: Facts) -> list[Finding]:
     """Return the findings about data that rolling back a change would lose.
 
     seen: first (the node reports for its cluster), copied (the swap's record, or {}), closed (clients are still kept out), old_shards

@@ -41,9 +41,9 @@ Space = dict[str, Any]
 _SERVER = dict(NAMES)
 _DEFAULTS = {_SERVER[name]: value for name, value in DEFAULTS.items()}
 _KINDS: dict[str, type] = {"name": str, "regex": str, **{field: type(value) for field, value in _DEFAULTS.items()}}
-_OF_0_7 = (("long_term", "/^[A-Z].*/"), ("short_term", "/.*/"))
-_OTHERS = "Every database without a list of its own (as [sharding] of 0.7 says)"
-_FORM = "give a list of shard spaces, each with name and regex; leave the database out to have those of InfluxDB 0.7"
+_SPACES_OF_0_7 = (("long_term", "/^[A-Z].*/"), ("short_term", "/.*/"))
+_OTHERS = "Databases with spaces derived from [sharding]"
+_FORM = "give a list of shard spaces, each with name and regex; leave the database out to derive them from [sharding]"
 
 _ADVICE = re.compile("[:.] [Cc]reate .*")
 """Advice about creation order, which does not apply to a list in evaluation order."""
@@ -53,7 +53,7 @@ _FINDINGS: Mapping[tuple[str, str], tuple[str, Severity, str]] = {
     ("unreachable", "error"): (
         "shard-space-unreachable",
         "error",
-        "put the more specific space first in the list, or leave out the one that nothing reaches",
+        "put the more specific space first in the list, or remove the unreachable one",
     ),
     ("overlap", "warning"): (
         "shard-space-overlap",
@@ -85,8 +85,8 @@ def derived(settings: Mapping[str, Any]) -> list[Space]:
     Both get the longer shard duration, because queries across different durations miss shards (see same_length).
     """
     sharding = settings["sharding"] or DEFAULT_SHARDING
-    lengths = [sharding[name]["duration"] for name, _regex in _OF_0_7]
-    if not any(_fault(shard_duration, length) for length in lengths):
+    lengths = [sharding[name]["duration"] for name, _regex in _SPACES_OF_0_7]
+    if not any(_error(shard_duration, length) for length in lengths):
         lengths = [max(lengths, key=shard_duration)] * len(lengths)
     return [
         {
@@ -97,7 +97,7 @@ def derived(settings: Mapping[str, Any]) -> list[Space]:
             "replicationFactor": sharding["replication_factor"],
             "split": sharding[name]["split"],
         }
-        for (name, regex), length in zip(_OF_0_7, lengths, strict=True)
+        for (name, regex), length in zip(_SPACES_OF_0_7, lengths, strict=True)
     ]
 
 
@@ -110,8 +110,8 @@ def wished(databases: Iterable[str], given: Mapping[str, Any], settings: Mapping
 
 
 def _completed(database: str, spaces: Any) -> list[Space]:
-    for fault in _form(f"Database {database}", spaces):
-        raise FleetError(fault["message"], None, fault["remedy"], reason=fault["id"])
+    for error in _check_structure(f"Database {database}", spaces):
+        raise FleetError(error["message"], None, error["remedy"], reason=error["id"])
     return [{**_DEFAULTS, **space} for space in spaces]
 
 
@@ -128,21 +128,23 @@ def check_spaces(
     given: spaces by database; servers: cluster size; oldest: Unix time at which the oldest shard starts, or None.
     """
     age = f"{now - oldest}s" if oldest is not None and now > oldest else None
-    copies = min((settings["sharding"] or DEFAULT_SHARDING)["replication_factor"], servers)
+    replicas = min((settings["sharding"] or DEFAULT_SHARDING)["replication_factor"], servers)
     found = list(_check_databases(databases, given))
     for database in (one for one in databases if one in given):
         owner = f"Database {database}"
-        faults = list(_form(owner, given[database]))
-        found += faults or _check_spaces(owner, _completed(database, given[database]), servers, copies, age)
+        errors = list(_check_structure(owner, given[database]))
+        found += errors or _check_spaces(owner, _completed(database, given[database]), servers, replicas, age)
     if any(database not in given for database in databases):
-        found += _check_spaces(_OTHERS, derived(settings), servers, copies, age)
+        found += _check_spaces(_OTHERS, derived(settings), servers, replicas, age)
     return found
 
 
 def _check_databases(databases: Sequence[str], given: Mapping[str, Any]) -> Iterator[Finding]:
-    for message, _remedy in filter(None, (_fault(segment, database) for database in databases)):
+    for message, _remedy in filter(None, (_error(segment, database) for database in databases)):
         remedy = "copy its data into a database of another name and drop it before the upgrade"
-        yield finding("shard-space-database", "error", f"No shard space of it can be created: {message}", remedy)
+        yield finding(
+            "shard-space-database", "error", f"Cannot create shard spaces for this database: {message}", remedy
+        )
     remedy = f"correct its name, or leave it out. Databases of the server: {some(sorted(databases)) or 'none'}"
     for database in sorted(set(given) - set(databases)):
         message = f"Shard spaces are given for the database {database}, which the server does not have"
@@ -152,7 +154,7 @@ def _check_databases(databases: Sequence[str], given: Mapping[str, Any]) -> Iter
 # Structure
 
 
-def _form(owner: str, spaces: Any) -> Iterator[Finding]:
+def _check_structure(owner: str, spaces: Any) -> Iterator[Finding]:
     if not (isinstance(spaces, list) and spaces and all(isinstance(space, Mapping) for space in spaces)):
         yield finding("shard-space-form", "error", f"{owner}: there is no list of shard spaces", _FORM)
         return
@@ -192,18 +194,18 @@ def _fits(value: Any, kind: type) -> bool:
 # Values
 
 
-def _check_spaces(owner: str, spaces: list[Space], servers: int, copies: int, age: str | None) -> list[Finding]:
-    """Validate each space, then their order. copies: 0.7's replication factor."""
-    faults = [*_check_names(owner, spaces), *(fault for space in spaces for fault in _check_values(owner, space))]
-    found = faults or list(_check_order(owner, spaces, age))
-    return found + [one for space in spaces for one in _check_copies(owner, space, servers, copies)]
+def _check_spaces(owner: str, spaces: list[Space], servers: int, replicas: int, age: str | None) -> list[Finding]:
+    """Validate each space, then their order. replicas: 0.7's replication factor."""
+    errors = [*_check_names(owner, spaces), *(error for space in spaces for error in _check_values(owner, space))]
+    found = errors or list(_check_order(owner, spaces, age))
+    return found + [one for space in spaces for one in _check_replication(owner, space, servers, replicas)]
 
 
 def _check_names(owner: str, spaces: list[Space]) -> Iterator[Finding]:
     names = [space["name"] for space in spaces]
     for name in sorted({name for name in names if names.count(name) > 1}):
         message = f"{owner}: {names.count(name)} shard spaces are named {name}"
-        yield finding("shard-space-name", "error", message, "give each a name of its own")
+        yield finding("shard-space-name", "error", message, "give each a unique name")
 
 
 def _check_values(owner: str, space: Space) -> Iterator[Finding]:
@@ -213,15 +215,17 @@ def _check_values(owner: str, space: Space) -> Iterator[Finding]:
         (retention, space["retentionPolicy"]),
         (shard_duration, space["shardDuration"]),
     )
-    faults = [fault for check, value in checks if (fault := _fault(check, value))]
-    for message, remedy in faults:
+    errors = [error for check, value in checks if (error := _error(check, value))]
+    for message, remedy in errors:
         yield finding("shard-space-value", "error", f"{owner}, shard space {space['name']}: {message}", remedy)
-    if not faults and space["name"] == "default" and shape(space["regex"]) != EVERYTHING:
-        message = f"{owner}: the server keeps in a shard space named default what none matches, and this one is for {space['regex']}"
+    if not errors and space["name"] == "default" and shape(space["regex"]) != EVERYTHING:
+        message = (
+            f"{owner}: the shard space named default receives all unmatched series, but its regex is {space['regex']}"
+        )
         yield finding("shard-space-name", "error", message, "give it another name")
 
 
-def _fault(check: Any, value: str) -> tuple[str, str] | None:
+def _error(check: Any, value: str) -> tuple[str, str] | None:
     """Return a check's message and remedy, with the server's field names."""
     try:
         check(value)
@@ -235,13 +239,13 @@ def _fault(check: Any, value: str) -> tuple[str, str] | None:
 
 
 def _check_order(owner: str, spaces: list[Space], age: str | None) -> Iterator[Finding]:
-    for found in findings(_shown(owner, spaces), [owner], age):
+    for found in findings(_as_module_result(owner, spaces), [owner], age):
         if known := _FINDINGS.get((found["kind"], found["severity"])):
             id_, severity, remedy = known
             yield finding(id_, severity, f"{owner}: {_ADVICE.sub('', found['text'])}", remedy)
 
 
-def _check_copies(owner: str, space: Space, servers: int, copies: int) -> Iterator[Finding]:
+def _check_replication(owner: str, space: Space, servers: int, replicas: int) -> Iterator[Finding]:
     wanted = space["replicationFactor"]
     message = f"{owner}, shard space {space['name']}: replicationFactor is {wanted}"
     if wanted > servers:
@@ -252,9 +256,9 @@ def _check_copies(owner: str, space: Space, servers: int, copies: int) -> Iterat
             f"{message}, and the cluster has {plural(servers, 'server')}",
             remedy,
         )
-    elif wanted < copies:
-        remedy = f"set it to {copies}, unless fewer replicas are intended"
-        yield finding("shard-space-fewer-copies", "warning", f"{message}, and 0.7 kept {copies} replicas", remedy)
+    elif wanted < replicas:
+        remedy = f"set it to {replicas}, unless fewer replicas are intended"
+        yield finding("shard-space-fewer-copies", "warning", f"{message}, and 0.7 kept {replicas} replicas", remedy)
 
 
 # Creation and verification
@@ -278,13 +282,13 @@ def not_as_wished(requested: Mapping[str, Sequence[Space]], shown: Sequence[Mapp
         f"Database {database}: {difference}"
         for database, spaces in requested.items()
         for difference in _differences(
-            _shown(database, spaces), [space for space in shown if space["database"] == database]
+            _as_module_result(database, spaces), [space for space in shown if space["database"] == database]
         )
     ]
 
 
-def _differences(wanted: Sequence[Mapping[str, Any]], there: Sequence[Mapping[str, Any]]) -> Iterator[str]:
-    names, found = [space["name"] for space in wanted], {space["name"]: space for space in there}
+def _differences(wanted: Sequence[Mapping[str, Any]], actual: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+    names, found = [space["name"] for space in wanted], {space["name"]: space for space in actual}
     yield from (f"there is no shard space {name}" for name in names if name not in found)
     yield from (f"unexpected shard space {name} ({found[name]['regex']})" for name in found if name not in names)
     for space in wanted:
@@ -294,12 +298,12 @@ def _differences(wanted: Sequence[Mapping[str, Any]], there: Sequence[Mapping[st
         yield f"its shard spaces are evaluated in the order {', '.join(order)}, not {', '.join(expected)}"
 
 
-def _other_values(wanted: Mapping[str, Any], there: Mapping[str, Any]) -> Iterator[str]:
-    for name, one, other in zip(VALUES, meaning(dict(wanted)), meaning(dict(there)), strict=True):
+def _other_values(wanted: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
+    for name, one, other in zip(VALUES, meaning(dict(wanted)), meaning(dict(actual)), strict=True):
         if one != other:
-            yield f"{_SERVER[name]} of the shard space {wanted['name']} is {there[name]}, not {wanted[name]}"
+            yield f"{_SERVER[name]} of the shard space {wanted['name']} is {actual[name]}, not {wanted[name]}"
 
 
-def _shown(database: str, spaces: Iterable[Space]) -> list[dict[str, Any]]:
-    """Return spaces as our modules show them."""
+def _as_module_result(database: str, spaces: Iterable[Space]) -> list[dict[str, Any]]:
+    """Return spaces in the format of influxdb_shard_space_info."""
     return [from_server({"database": database, **space}) for space in spaces]

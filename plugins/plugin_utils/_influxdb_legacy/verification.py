@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Sequence
-from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import SWAP_ID, is_migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
+    SWAP_ID,
+    LegacyNode,
+    is_migration,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     read_note,
 )
@@ -21,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
     some,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
 def valid_proofs(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
@@ -35,7 +38,7 @@ def is_proved(proofs: Sequence[str]) -> bool:
     return any(SWAP_ID.match(id_) and is_migration(id_) for id_ in ids)
 
 
-def not_all_migrated(node: Facts) -> str:
+def not_all_migrated(node: LegacyNode) -> str:
     """Return an error message if 0.7 shards are unmigrated, otherwise ""."""
     old = node["server"]["storage"]["old_shards"]
     unmarked = [shard["id"] for shard in old if not shard["marked"]]
@@ -47,7 +50,7 @@ def not_all_migrated(node: Facts) -> str:
     )
 
 
-def compared(before: Facts, result: Facts) -> dict[str, Any]:
+def compared(before: Facts, result: Facts) -> Verification:
     """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
     if "content" in before:  # A stored baseline may have a password masked in everything but its content.
         content = unpack(dict(before))

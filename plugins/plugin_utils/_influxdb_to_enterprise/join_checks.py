@@ -6,26 +6,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.join_facts import is_member
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
 
-Facts = Mapping[str, Any]
 
-
-def input_findings(node: Facts, package: Facts, config: Facts) -> list[Finding]:
+def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Finding]:
     """Return the findings about the installation, the package and the configuration. The other checks depend on these."""
     found = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
     if node["package"].get("manager") == "archive":

@@ -11,7 +11,7 @@ import json
 import re
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Node, NodeInfo, Recovery
 
 PACKAGE = ("name", "version", "arch", "sha256", "size")
 """The package fields in plans and reports."""
@@ -30,21 +30,25 @@ def swap_id(*paths: str) -> re.Pattern[str]:
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-]+)-(?P<target>[^-]+)$")
 
 
+def _change(match: re.Match[str]) -> Change:
+    return {"id": match[0], "source": match["source"], "target": match["target"]}
+
+
 def is_over(change: Facts) -> bool:
     """Return whether a change finished. One whose rollback failed did not."""
     return bool(change.get("finished")) and change.get("outcome") != "failed"
 
 
-def unfinished(look: Facts, pattern: re.Pattern[str]) -> dict[str, str] | None:
-    """Return {id, source, target} of an unfinished swap, or None."""
-    swap = look["state"].get("swap") or {}
+def unfinished(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
+    """Return the change of an unfinished swap, or None."""
+    swap = node["state"].get("swap") or {}
     match = pattern.match(swap.get("id") or "")
     if not match or is_over(swap):
         return None
-    return {"id": swap["id"], **match.groupdict()}
+    return _change(match)
 
 
-def recovery(node: Facts, pattern: re.Pattern[str]) -> dict[str, Any]:
+def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
     """Return the unfinished change, the last finished one, and whether the node is locked."""
     ids = [
         name
@@ -54,7 +58,7 @@ def recovery(node: Facts, pattern: re.Pattern[str]) -> dict[str, Any]:
     last = pattern.match(ids[-1]) if ids else None
     return {
         "unfinished": node["resume"],
-        "last": {"id": last[0], **last.groupdict()} if last else None,
+        "last": _change(last) if last else None,
         "locked": node["state"]["lock"] is not None,
     }
 

@@ -14,12 +14,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 _REMEDIES: Mapping[str, str] = {
-    "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and take it out of /etc/fstab"
+    "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and remove it from /etc/fstab"
     " or whatever mounts it; a directory may be a mount",
     "immutable": "chattr -i {path}",
     "read-only": "mount its file system for writing: mount -o remount,rw $(stat -c %m {path})",
 }
-"""What to do about a file or directory that node_install_info calls fixed."""
+"""Remedies for a file or directory that cannot be replaced."""
 
 _FIXED: Mapping[str, str] = {
     "mounted": "{path} is a mount point and cannot be replaced",
@@ -75,11 +75,11 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
         message = f"{package} is a package for {offer['manager']}, but the node uses {found['manager']}"
         return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
     return [
-        *(_of_rpm_status if found["manager"] == "rpm" else _of_status)(offer["name"], found["status"]),
-        *(_of_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
-        *(_of_compression(members, offer) for members in found.get("unreadable", ())),
-        *(_of_displaced(package, one) for one in found["displaced"]),
-        *(_of_diverted(one) for one in found["diverted"]),
+        *(_check_rpm_status if found["manager"] == "rpm" else _check_status)(offer["name"], found["status"]),
+        *(_check_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
+        *(_check_compression(members, offer) for members in found.get("unreadable", ())),
+        *(_check_displaced(package, one) for one in found["displaced"]),
+        *(_check_diverted(one) for one in found["diverted"]),
         *(
             finding("file-fixed", "error", _FIXED[one["why"]].format(**one), _REMEDIES[one["why"]].format(**one))
             for one in found["fixed"]
@@ -87,7 +87,7 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
     ]
 
 
-def _of_compression(members: str, offer: Facts) -> Finding:
+def _check_compression(members: str, offer: Facts) -> Finding:
     variable = "fleet_package" if members == offer.get("deb_members") else "fleet_rollback_package"
     return finding(
         "package-compression",
@@ -97,7 +97,7 @@ def _of_compression(members: str, offer: Facts) -> Finding:
     )
 
 
-def _of_status(name: str, status: str) -> list[Finding]:
+def _check_status(name: str, status: str) -> list[Finding]:
     selection, error, state = [*status.split(), "", "", ""][:3]
     if state in ("", "not-installed", "config-files"):
         return []
@@ -122,12 +122,12 @@ def _of_status(name: str, status: str) -> list[Finding]:
             )
         ]
     if selection == "hold":
-        remedy = "nothing: the hold is for apt, and stays"
+        remedy = "no action is needed; the apt hold is preserved"
         return [finding("package-held", "info", f"The package {name} is on hold, and is upgraded anyway", remedy)]
     return []
 
 
-def _of_rpm_status(name: str, status: str) -> list[Finding]:
+def _check_rpm_status(name: str, status: str) -> list[Finding]:
     """Return the finding about a package of which rpm has more than one version on record."""
     if "," not in status:
         return []
@@ -136,7 +136,7 @@ def _of_rpm_status(name: str, status: str) -> list[Finding]:
     return [finding("package-unfinished", "error", message, remedy)]
 
 
-def _of_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) -> list[Finding]:
+def _check_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) -> list[Finding]:
     """Return one finding for all that is missing, so that one command fixes it, and one for each other problem."""
     missing = [one for one in unmet if one["relation"].startswith("depends on ")]
     found = []
@@ -155,7 +155,7 @@ def _of_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) 
         if one not in missing:
             problem = f"it {one['relation']}, and {one['found']}" if one["relation"] else one["found"]
             remedy = (
-                f"{tools[1].format(re.split(r'[ :]', one['found'])[0])}, if the node can do without it"
+                f"{tools[1].format(re.split(r'[ :]', one['found'])[0])}, if the node does not need it"
                 if one["relation"]
                 else "check that the package is made for this system"
             )
@@ -163,7 +163,7 @@ def _of_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) 
     return found
 
 
-def _of_displaced(package: str, other: Facts) -> Finding:
+def _check_displaced(package: str, other: Facts) -> Finding:
     """Return the finding about a package that has files of the new one, as Debian's influxdb-client has /usr/bin/influx."""
     problem = f"{package} contains {some(other['files'])}, owned here by the package {other['name']}"
     if other["needed"]:
@@ -171,7 +171,7 @@ def _of_displaced(package: str, other: Facts) -> Finding:
             "package-displaces",
             "error",
             f"{problem}, which cannot be removed: {other['needed']}",
-            f"remove first what needs {other['name']}, if the node can do without it",
+            f"first remove what depends on {other['name']}, if the node does not need it",
         )
     return finding(
         "package-displaces",
@@ -181,7 +181,7 @@ def _of_displaced(package: str, other: Facts) -> Finding:
     )
 
 
-def _of_diverted(one: Facts) -> Finding:
+def _check_diverted(one: Facts) -> Finding:
     return finding(
         "file-diverted",
         "warning",

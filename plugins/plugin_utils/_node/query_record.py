@@ -6,20 +6,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
-def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[str, Any]:
+def query_record(before: Facts, result: Facts) -> Verification:
     """Return the record. before is the baseline fingerprint, result what the module returned for it."""
     totals = dict(before["totals"])
     if result.get("expired_values"):
         totals["values"] -= result["expired_values"]
-    record = {
+    record: Verification = {
         "level": before["level"],
         "method": "counts" if totals.get("values") and not result.get("verified_values") else "query",
         "before": totals,
@@ -35,7 +33,7 @@ def query_record(before: Mapping[str, Any], result: Mapping[str, Any]) -> dict[s
     return {**record, "sentence": _sentence(record, result) + since}
 
 
-def _sentence(record: Mapping[str, Any], result: Mapping[str, Any]) -> str:
+def _sentence(record: Verification, result: Facts) -> str:
     totals = record["before"]
     databases = plural(totals["databases"], "database")
     if gaps(record):

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts, swap_id, unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
 PORT = 5984
@@ -41,7 +41,7 @@ def _named(name: str | None) -> dict[str, str]:
 
 
 def looked_at(
-    look: Facts, answer: Facts, note: Facts, names: Sequence[str], nodes: Sequence[Facts], product: str
+    look: NodeInfo, answer: Facts, note: Facts, names: Sequence[str], nodes: Sequence[Facts], product: str
 ) -> dict[str, Any]:
     """Combine the results of node_info and cloudant_node_info with the maintenance record (note).
 
@@ -65,7 +65,7 @@ def looked_at(
     }
 
 
-def _unfinished(look: Facts) -> dict[str, Any]:
+def _unfinished(look: NodeInfo) -> dict[str, Any]:
     """Return {id, from, to} of an unfinished swap, or {}."""
     swap = unfinished(look, SWAP_ID)
     return {"id": swap["id"], "from": swap["source"], "to": swap["target"]} if swap else {}
@@ -105,7 +105,7 @@ def _unfinished_change(resume: Facts) -> dict[str, Any]:
     return {**change, "one_way": bool(resume.get("one_way"))}
 
 
-def hides_name(look: Facts, product: str) -> bool:
+def hides_name(look: NodeInfo, product: str) -> bool:
     """Return whether Erlang names must be read from vm.args, because the API does not report them before 2.2."""
     version = parse(look["package"].get("upstream") or "")
     return product == "cloudant" or (version is not None and version.release < (2, 2))

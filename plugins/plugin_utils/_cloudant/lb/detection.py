@@ -21,13 +21,13 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Node, NodeInfo, Recovery
 
 SWAP_ID = swap_id("haproxy")
 """How a swap of a balancer is named: PATH-FROM-TO."""
 
 
-def detected(look: Facts, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> dict[str, Any]:
+def detected(look: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> dict[str, Any]:
     """Combine the results of node_info and haproxy_config_info (valid) with the out-of-service record (mark).
 
     version is that before an unfinished change, or else the running one, or else the package's.
@@ -57,7 +57,7 @@ def haproxy_release(result: Facts) -> str:
     return canonical(match[1]) if match else ""
 
 
-def configuration(look: Facts, file: str) -> list[str]:
+def configuration(look: NodeInfo, file: str) -> list[str]:
     """List the running process's configuration files and directories, such as Red Hat's conf.d."""
     pid = look["service"]["pid"]
     words: Sequence[str] = next((process["args"] for process in look["processes"] if process["pid"] == pid), ())
@@ -78,7 +78,7 @@ def start_error(log: Facts, failure: Facts) -> str:
     return "; ".join(list(dict.fromkeys(alerts))[-3:]) or str(failure.get("msg") or "no reason was given")
 
 
-def kept(node: Facts) -> dict[str, Any]:
+def kept(node: Node) -> Recovery:
     """Return the unfinished change and the last finished one, for recover and rollback."""
     return recovery(node, SWAP_ID)
 

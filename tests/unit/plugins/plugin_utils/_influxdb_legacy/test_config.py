@@ -194,7 +194,7 @@ def test_what_a_setting_means(text: str, path: str, expected: Any) -> None:
         ("[input_plugins]\nudp_servers = [1]", "[input_plugins] udp_servers is not a section"),
         ("api = 1", "api is not a section"),
         ('[cluster]\nseed-servers = "a"', "[cluster] seed-servers is not a list"),
-        ("[cluster]\nseed-servers = [1]", "[cluster] seed-servers is not a list of texts"),
+        ("[cluster]\nseed-servers = [1]", "[cluster] seed-servers is not a list of strings"),
         ('password = "geheim', "/c is not valid TOML at line 1"),
     ],
 )

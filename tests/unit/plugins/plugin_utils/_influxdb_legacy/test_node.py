@@ -856,7 +856,7 @@ def test_the_role_reaches_every_function() -> None:
         for name, value in vars(influxdb_legacy).items()
         if callable(value) and not name.startswith("_") and value.__module__ == influxdb_legacy.__name__
     }
-    assert public - {"is_08", "is_migration"} <= set(FUNCTIONS["_influxdb_legacy.node"])
+    assert public - {"LegacyNode", "is_08", "is_migration"} <= set(FUNCTIONS["_influxdb_legacy.node"])
 
 
 @pytest.mark.parametrize(("ahead", "expected"), [(900, []), (86400, [("future-points", "warning")])])

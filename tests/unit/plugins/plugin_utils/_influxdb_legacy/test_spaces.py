@@ -184,7 +184,7 @@ def test_what_is_wrong_with_0_7s_own_is_told_once_for_all_databases() -> None:
     settings = sharded(replication_factor=2, short_term={"duration": "7", "split": 1})
     found = check_spaces(["m", "n"], {}, settings, 2, None, NOW)
     assert [one["id"] for one in found] == ["shard-space-value"]
-    assert "Every database without a list of its own" in found[0]["message"] and "short_term" in found[0]["message"]
+    assert "Databases with spaces derived" in found[0]["message"] and "short_term" in found[0]["message"]
     assert check_spaces(["m"], {"m": [{**REST, "replicationFactor": 2}]}, settings, 2, None, NOW) == []
 
 

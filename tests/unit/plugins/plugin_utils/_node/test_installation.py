@@ -54,7 +54,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "package-displaces",
             "error",
             "removed: x needs it",
-            "what needs influxdb-client",
+            "what depends on influxdb-client",
         ),
         (
             {"fixed": [{"path": "/e/c", "why": "mounted"}]},
@@ -106,7 +106,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "the existing /usr/bin/influxd stays",
             "a wrapper around /usr/bin/influxd.real",
         ),
-        ({"status": "hold ok installed"}, "package-held", "info", "on hold", "nothing"),
+        ({"status": "hold ok installed"}, "package-held", "info", "on hold", "no action"),
         (
             {"manager": "rpm", "status": "influxdb-1.3.9-1.x86_64, influxdb-1.4.3-1.x86_64"},
             "package-unfinished",

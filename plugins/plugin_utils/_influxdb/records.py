@@ -1,0 +1,54 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The node records of InfluxDB 0.10 and later."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Node
+
+
+class Server(Node, total=False):
+    """The keys that standalone servers and cluster nodes share."""
+
+    config_path: str
+    settings: Any  # see settings.settings(); None if the configuration is unusable
+    shards: Facts  # from influxdb_shard_info
+
+
+class InfluxNode(Server, total=False):
+    """The fact influxdb_node, which node.py builds."""
+
+    config_error: str | None
+    server: Any  # the result of influxdb_info; None if the query failed
+    api: Facts  # reached, and the reason and message of a failure
+    owners: Facts  # of the meta, data and wal directories
+    folders_error: str  # why shards and owners are missing
+    raft_db: bool  # the file exists
+    meta_db: bool
+    peers: list[str]  # the members of a 0.10 or 0.11 cluster
+    trap: dict[str, str]  # installed and swap, if a newer version was installed over raft.db
+    backup_kind: str
+    convert_shards: bool
+    # Only during preflight:
+    rehearsal: Facts  # the result of influxdb_rehearsal
+    rollback: Facts  # available, and the reason if no rollback package is
+    config_findings: list[Finding]
+
+
+class EnterpriseNode(Server, total=False):
+    """The fact influxdb_enterprise_node, which _influxdb_enterprise/node.py builds."""
+
+    kind: str  # meta or data
+    combined: bool  # the host runs both kinds
+    installed: str  # the full package version
+    address: dict[str, Any]  # host and port of the HTTP API
+    out: list[Any]  # the load balancers in which an earlier run drained the node
+    names: list[str]  # the host's names, in lower case
+    member: Facts  # its entry in the result of influxdb_cluster_info, or {}
+    members: list[str]
+    leads: bool  # it is the leader of the meta nodes
+    problems: list[str]  # of the cluster
