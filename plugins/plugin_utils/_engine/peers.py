@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ac
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, clusters
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
@@ -31,7 +32,7 @@ def outside_peers(
     others = clusters([host for host in selection["group"] if host not in in_run], hostvars)
     found = {}
     for cluster, own in clusters(hosts, hostvars).items():
-        declared = [name for host in own for name in accepted_ids(requested(host, hostvars)["cluster_members"])]
+        declared = [name for host in own for name in as_list(requested(host, hostvars)["cluster_members"])]
         if selection["awx_sliced"] and own != [cluster] and not declared:
             raise FleetError(
                 f"AWX job slicing may hide members of the cluster {cluster} from this job",

@@ -49,21 +49,10 @@
         tasks_from: preflight
         rolespec_validate: false
 
-    - name: Read which backups the cleanup playbook removed
-      ansible.builtin.slurp:
-        src: "{{ fleet_state_dir }}/cleanup.json"
-      register: fleet_cleanup_record
-      failed_when: false
-      when: __fleet_run.direction == 'rollback'
-
-    - name: Report configuration files that a package update would overwrite
-      ansible.builtin.set_fact:
-        fleet_findings: "{{ fleet_findings + fleet_unprotected_conffiles | dbfleet.upgrade.fleet('of_conffiles') }}"
-      when: fleet_unprotected_conffiles | length > 0
-
-    - name: Check the hooks and the peers
-      ansible.builtin.include_tasks: check_hooks_and_peers.yml
-      when: fleet_hook_files | length > 0 or fleet_peers | length > 0
+    # One condition for all of them, because even a skipped task costs a process for each host.
+    - name: Check removed backups, unprotected configuration files, hooks and peers
+      ansible.builtin.include_tasks: optional_checks.yml
+      when: __fleet_run.direction == 'rollback' or [fleet_unprotected_conffiles, fleet_hook_files, fleet_peers] is any
 
   rescue:
     - name: Report the check that could not run

@@ -13,7 +13,7 @@
       rollback_package_checksum: "{{ fleet_rollback_package_checksum }}"
       joins: "{{ influxdb_to_enterprise_method | default('') == 'join' }}"
       accept: "{{ fleet_accept }}"
-      cluster_members: "{{ fleet_cluster_members | dbfleet.upgrade.fleet('as_list') }}"
+      cluster_members: "{{ fleet_cluster_members }}"
       hooks:
         before_node: "{{ fleet_hook_before_node }}"
         after_node: "{{ fleet_hook_after_node }}"
