@@ -43,6 +43,18 @@ class FleetError(Exception):
         self.facts = facts  # type: Dict[str, Any]
 
 
+def split_remedy(error):
+    # type: (Any) -> List[str]
+    """Split an error, or its message in a task result, into the description and the remedy. Either may be empty."""
+    return [part.rstrip(".") for part in ("%s" % (error,)).partition(". What to do: ")[::2]]  # % keeps unicode on Python 2
+
+
+def problem_of(error):
+    # type: (Any) -> str
+    """Return what went wrong, without the expectation and the remedy."""
+    return split_remedy(error)[0].partition(". Expected: ")[0]
+
+
 def name_list(names, most=10):
     # type: (List[str], int) -> str
     """Join the first names for a message, and count the rest."""

@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_dige
     hashed,
     summarize,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 
 try:
     from typing import IO, Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -45,7 +45,7 @@ def compare_views(sides, excluded, directory, in_use):
         try:
             before, after = _digests(sides, readers, index, excluded, directory)
         except FleetError as error:
-            result["skipped"][name] = str(error).partition(". Expected: ")[0]
+            result["skipped"][name] = problem_of(error)
             continue
         if "error" in before:
             result["broken"][name] = before["error"]

@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observer 
     Peer,
     is_effective,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import statistics as haproxy
 
 try:
@@ -155,7 +155,7 @@ def _observe(observer, state, section, tolerant):
     except FleetError as error:
         if not tolerant or error.facts.get("reason") in PERMANENT:
             raise
-        return Observation(False, observer.unreachable(error), str(error).partition(". Expected: ")[0])
+        return Observation(False, observer.unreachable(error), problem_of(error))
 
 
 def _agree(observations):

@@ -25,7 +25,7 @@ from zlib import crc32
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
@@ -192,7 +192,7 @@ def failure(error):
     """Return the digest of an index that the server cannot query. Raise errors that are not about the index."""
     if is_timeout(error) or error.facts["reason"] not in ("server", "not-found") or "http_status" not in error.facts:
         raise error
-    return {"error": str(error).partition(". Expected: ")[0].split(": ", 1)[-1][:200]}
+    return {"error": problem_of(error).split(": ", 1)[-1][:200]}
 
 
 def digests(client, database, sample=50):

@@ -18,7 +18,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -196,7 +196,7 @@ def _attempt(function, *arguments):
     except FleetError as error:
         if not _is_refusal(error):
             raise
-        return {"error": to_text(str(error)).partition(": ")[2].partition(". Expected: ")[0][:200]}
+        return {"error": to_text(problem_of(error)).partition(": ")[2][:200]}
 
 
 def _is_refusal(error):

@@ -18,7 +18,7 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -182,7 +182,7 @@ class Job(object):
             except FleetError as error:  # meta.db is damaged, or a client has just dropped what a query names
                 if error.facts.get("reason") in ("credentials", "unreachable"):
                     raise
-                return [str(error).partition(". Expected:")[0]]
+                return [problem_of(error)]
 
         return persistent(look) if self.uses_meta_db() else []
 

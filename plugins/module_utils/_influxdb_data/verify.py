@@ -12,7 +12,7 @@ import collections
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
@@ -145,7 +145,7 @@ class Verification(job.Job):
             record["after"] = catalog.Catalog(self.dirs["meta"]).counts
             record["before"] = catalog.Catalog((self.snapshots[0].dirs if self.snapshots else self.dirs)["meta"]).counts
         except FleetError as error:
-            lost, changed = [str(error).partition(". Expected:")[0]], []
+            lost, changed = [problem_of(error)], []
         record["differences"] += lost
         if changed:
             record["notes"].append("Changed by clients or retention after the start: {0}".format(name_list(changed, 5)))

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.check_runner import (
     REASON_ABOVE,
@@ -81,17 +82,6 @@ def _config_findings(node: InfluxNode) -> list[Finding]:
     ]
 
 
-def _split_error(text: str) -> tuple[str, str]:
-    """Split a FleetError message into the problem and the remedy. Either may be empty."""
-    problem, _mark, advice = text.partition(". What to do: ")
-    return problem.rstrip("."), advice.rstrip(".")
-
-
-def _problem(text: str) -> str:
-    """Return a FleetError message without its expectation and remedy."""
-    return _split_error(text)[0].partition(". Expected: ")[0]
-
-
 def _service_name(node: InfluxNode) -> str:
     return str((node.get("service") or {}).get("name") or "influxdb")
 
@@ -147,7 +137,7 @@ def _api(id_: str) -> Callable[[InfluxNode, Target], str | None]:
         api = node["api"]
         if api["reached"] or _api_failure(node).id != id_ or _explains_api_failure(node):
             return None
-        return _problem(str(api.get("message") or "")) or "The HTTP API could not be queried"
+        return problem_of(str(api.get("message") or "")) or "The HTTP API could not be queried"
 
     return inspect
 
@@ -232,12 +222,12 @@ def _package_mismatch(node: InfluxNode, target: Target) -> str | None:
 
 def _config_unreadable(node: InfluxNode, target: Target) -> str | None:
     if error := node.get("config_error"):
-        return f"The configuration {node['config_path']} cannot be used: {_split_error(error)[0]}"
+        return f"The configuration {node['config_path']} cannot be used: {split_remedy(error)[0]}"
     return None if node.get("settings") else f"The configuration {node['config_path']} was not read"
 
 
 def _config_remedy(node: InfluxNode, target: Target) -> str:
-    advice = _split_error(node.get("config_error") or "")[1] or "correct the file and check that influxd starts with it"
+    advice = split_remedy(node.get("config_error") or "")[1] or "correct the file and check that influxd starts with it"
     return f"{advice}; if influxd reads another file, set influxdb_config_path to it"
 
 
@@ -245,7 +235,7 @@ def _rollback_none(node: InfluxNode, target: Target) -> str | None:
     rollback = node["rollback"]
     if rollback["available"]:
         return None
-    return _problem(str(rollback.get("reason") or "")) or "No package of the running version is available"
+    return problem_of(str(rollback.get("reason") or "")) or "No package of the running version is available"
 
 
 def backup_bytes(kind: str, shards: Facts) -> int:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import go_duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
@@ -125,11 +125,7 @@ def _other_target(resume: Change) -> Finding:
 def _api_failure(node: LegacyNode) -> Finding:
     reason = node["api"]["reason"]
     id_, remedy = API_FAILURES.get(reason, API_FAILURES["unreachable"])
-    message = (
-        str(node["api"]["message"] or "the server was not queried")
-        .partition(". Expected: ")[0]
-        .partition(". What to do: ")[0]
-    )
+    message = problem_of(node["api"]["message"] or "the server was not queried")
     return finding(id_, "error", message, remedy)
 
 
@@ -212,7 +208,7 @@ def _check_pause(pause: str) -> Iterator[Finding]:
     try:
         go_duration(str(pause))
     except FleetError as error:
-        found = str(error).partition(". Expected: ")[0]
+        found = problem_of(error)
         yield finding("pause", "error", f"influxdb_legacy_{found}", "use a Go duration, such as 0s, 100ms or 1m30s")
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import databases
@@ -55,7 +56,7 @@ def _user_findings(trial: Facts, users: Facts) -> list[Finding]:
     missing = [name for name in trial["without_password"] if name not in users.get("created", ())]
     if not missing:
         return []
-    why = str(users.get("msg") or "the cluster does not accept them").partition(". Expected:")[0]
+    why = problem_of(users.get("msg") or "the cluster does not accept them")
     message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {why}"
     remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
     return [finding("password-missing", "blocker", message, remedy)]

@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
@@ -56,7 +57,7 @@ class Assessment:
         elif result.get("failed"):
             self._add(
                 LOSS if result.get("reason") == "not-found" else ACCEPT_PARTIAL,
-                result["msg"].partition(". Expected: ")[0],
+                problem_of(result["msg"]),
             )
         else:
             self._documents(result, merged)
