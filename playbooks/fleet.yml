@@ -1,5 +1,5 @@
 ---
-- name: Upgrade every host by the path that fits what runs there
+- name: Upgrade every host by the path for its installed product
   ansible.builtin.import_playbook: _engine.yml
   vars:
     fleet_group: all

@@ -1,5 +1,5 @@
 ---
-- name: Spread the shards of clusters of InfluxDB over their data nodes
+- name: Rebalance the shards of InfluxDB clusters
   hosts: "{{ fleet_hosts | default('influxdb_enterprise') }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false

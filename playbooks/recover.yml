@@ -1,5 +1,5 @@
 ---
-- name: Undo what a dead run left
+- name: Recover from an interrupted run
   ansible.builtin.import_playbook: _engine.yml
   vars:
     fleet_group: all

@@ -1,5 +1,5 @@
 ---
-- name: Take nodes back to the release before their last upgrade
+- name: Roll back the last upgrade
   ansible.builtin.import_playbook: _engine.yml
   vars:
     fleet_group: all

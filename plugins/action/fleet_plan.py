@@ -78,8 +78,7 @@ def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         plan = _held_to(_load(saved), plan)
     if arguments["artifact"] is not None:
         plan = _held_to(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
-    text = table(plan)
-    display.display(text)
+    display.display(table(plan, with_reason=plan.verdict != REFUSED))  # the summary explains a refusal
     if dest and not check_mode and not _same_file(saved, dest):
         _save(plan, dest)
     return {
@@ -87,7 +86,7 @@ def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         "plan": plan.to_dict(),
         "verdict": plan.verdict,
         "reason": plan.verdict_reason,
-        "table": text,
+        "table": table(plan),
     }
 
 
@@ -96,7 +95,7 @@ def _held_to(saved: Plan, plan: Plan) -> Plan:
     differences = matches(saved, plan)
     if not differences:
         return plan
-    reason = f"The saved plan does not fit what was found: {'; '.join(differences)}."
+    reason = f"The saved plan no longer matches the fleet: {'; '.join(differences)}."
     return replace(plan, waves=(), verdict=REFUSED, verdict_reason=reason)
 
 
@@ -128,6 +127,6 @@ def _save(plan: Plan, path: str) -> None:
     except OSError as error:
         raise FleetError(
             f"The plan cannot be written to {path}: {error.strerror or error}",
-            "a folder on the controller that can be written",
+            "a writable directory on the controller",
             "Name another folder with fleet_report_dir",
         ) from error

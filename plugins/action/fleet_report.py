@@ -65,7 +65,7 @@ def _reported(arguments: Facts, check_mode: bool) -> Facts:
     if not check_mode:
         files.write(folder, texts)
     if not arguments["quiet"]:
-        Display().display(summary(report, None if check_mode else str(folder / files.HTML)))
+        Display().display(summary(report, None if check_mode else str(folder / files.HTML), bool(arguments["plan"])))
     return {
         "changed": False,  # a report tells of the fleet and is no part of it
         "quiet": arguments["quiet"],

@@ -70,4 +70,6 @@ def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) ->
 def line(host: str, args: dict[str, Any], took: float) -> str:
     """Format host, phase, state, duration and detail as one line."""
     shown = f"{took:.1f} s" if took >= 0.05 else ""
-    return f"{host:<16}  {args['phase']:<10}  {args['state']:<7}  {shown:>8}  {args['detail']}".rstrip()
+    # The summary prints the error. The detail of a failed preflight holds only finding ids.
+    detail = "" if args["state"] == "failed" and args["phase"] != "preflight" else args["detail"]
+    return f"{host:<16}  {args['phase']:<10}  {args['state']:<7}  {shown:>8}  {detail}".rstrip()

@@ -33,13 +33,14 @@ from typing import Any
 from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._screen import Screen
 
 COLLECTION = Path(__file__).resolve().parents[2]
 PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")
 """What the actions say that follow work on a node."""
 
-DETAILS = ("msg", "stderr", "module_stderr")
+DETAILS = ("stderr", "module_stderr")
 
 
 class CallbackModule(Default):
@@ -51,34 +52,46 @@ class CallbackModule(Default):
         super().__init__()
         self._others = False
         self._reported = False
+        self._report_pending = False
+        self._rescued: list[Any] = []
         self._screen: Screen | None = None
         self._print = self._display.display
         self._process = os.getpid()
 
     def _is_ours(self, part: Any) -> bool:
-        """Say whether a play or a task is one of this collection, and to be told in short."""
+        """Say whether a play or a task is one of this collection, and to be progress in short."""
         path = str(part.get_path() or "").rpartition(":")[0]
         return not self._display.verbosity and COLLECTION in Path(os.path.realpath(path)).parents
 
-    # The lines at the bottom
+    def _is_rescued(self, task: Any) -> bool:
+        """Return whether a rescue section of this collection handles the task's failure, and therefore reports it."""
+        ancestors = set()
+        while task is not None:
+            if getattr(task, "rescue", None) and any(child._uuid in ancestors for child in task.block):
+                return self._is_ours(task.rescue[0])
+            ancestors.add(task._uuid)
+            task = task._parent
+        return False
+
+    # Status lines
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         super().v2_playbook_on_start(playbook)
         if sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb" and not self._display.verbosity:
             self._screen = Screen(sys.stdout)
-            self._display.display = self._above
+            self._display.display = self._display_above
             self._screen.start()
 
-    def _above(self, msg: Any, *args: Any, **options: Any) -> None:
+    def _display_above(self, msg: Any, *args: Any, **options: Any) -> None:
         """Print what others display above the lines; progress of a node goes into its line.
 
         A worker process has this method too. What it displays goes to the main process, which comes here again.
         """
-        told = PROGRESS.match(str(msg))
+        progress = PROGRESS.match(str(msg))
         if self._screen is None or os.getpid() != self._process:
             self._print(msg, *args, **options)
-        elif told:
-            self._screen.tell(told[1], told[2])
+        elif progress:
+            self._screen.tell(progress[1], progress[2])
         else:
             with self._screen.above():
                 self._print(msg, *args, **options)
@@ -89,7 +102,7 @@ class CallbackModule(Default):
         elif self._screen:
             self._screen.tell(host.name, task.name)
 
-    def _follow(self, result: Any) -> None:
+    def _track_phase(self, result: Any) -> None:
         """Note the phase that a node is in, as node_journal returns it."""
         timeline = (result._result.get("ansible_facts") or {}).get("fleet_timeline")
         if self._screen and timeline:
@@ -98,18 +111,19 @@ class CallbackModule(Default):
             else:
                 self._screen.leave(result._host.name)
 
-    # What is told of our tasks
+    # What is progress of our tasks
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self._is_ours(play):
             self._play = play
+            self._reported = False
         else:
             self._others = True
             super().v2_playbook_on_play_start(play)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         if self._is_ours(task):
-            self._last_task_name = task.get_name().strip()  # a difference that --diff shows is told with it
+            self._last_task_name = task.get_name().strip()  # a difference that --diff shows is progress with it
         else:
             super().v2_playbook_on_task_start(task, is_conditional)
 
@@ -125,9 +139,12 @@ class CallbackModule(Default):
         if not self._is_ours(result._task):
             super().v2_runner_on_ok(result)
             return
-        self._follow(result)
+        self._handle_warnings(result._result)
+        self._track_phase(result)
         if result._task.action == "dbfleet.upgrade.fleet_report":
-            self._reported = not result._result.get("quiet")
+            self._report_pending = bool(result._result.get("quiet"))
+            self._reported = not self._report_pending
+            self._rescued.clear()
         if result._task.action in C._ACTION_DEBUG:
             message = result._result.get("msg", "")
             if isinstance(message, list):
@@ -139,26 +156,34 @@ class CallbackModule(Default):
             super().v2_runner_on_skipped(result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
-        if not self._is_ours(result._task):
+        if not ignore_errors and self._is_rescued(result._task):
+            self._handle_warnings(result._result)
+            self._rescued.append(result)
+        elif not self._is_ours(result._task):
             super().v2_runner_on_failed(result, ignore_errors)
-        elif not ignore_errors and not self._reported:  # what fails after the report is for the exit code only
-            self._tell(result, "failed")
+        else:
+            self._handle_warnings(result._result)
+            only_sets_exit_code = self._reported and result._task.action == "ansible.builtin.fail"
+            if not ignore_errors and not only_sets_exit_code:
+                self._print_failure(result, "failed")
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         if not self._is_ours(result._task):
             super().v2_runner_on_unreachable(result)
         elif not result._task.ignore_unreachable:
-            self._tell(result, "unreachable")
+            self._print_failure(result, "unreachable")
 
-    def _tell(self, result: Any, what: str) -> None:
+    def _print_failure(self, result: Any, what: str) -> None:
         """Print a failure in full, as text and not as JSON."""
         name, found = result._host.name, result._result
         if self._screen:
             self._screen.leave(name)
-        said = dict.fromkeys(str(found[key]).strip() for key in DETAILS if found.get(key))
-        lines = [line for text in said for line in text.splitlines()]
+        message = ""
+        for item in [item for item in found.get("results", ()) if item.get(what)] or [found]:
+            for text in (item.get("censored") or reason(item), *(str(item.get(key) or "").strip() for key in DETAILS)):
+                message += "" if text in message else f"{text}\n"
         self._display.display(f"{name:<16}  {what}: {result._task.name}", color=C.COLOR_ERROR)
-        for line in lines:
+        for line in message.splitlines():
             self._display.display(f"  {line}", color=C.COLOR_ERROR)
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
@@ -166,7 +191,7 @@ class CallbackModule(Default):
             super().v2_runner_item_on_ok(result)
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        if not self._is_ours(result._task) and not self._is_rescued(result._task):
             super().v2_runner_item_on_failed(result)
 
     def v2_runner_item_on_skipped(self, result: Any) -> None:
@@ -181,5 +206,7 @@ class CallbackModule(Default):
         """Where only this collection's plays ran, the report's verdict was the last word."""
         if self._screen:
             self._screen.end()
+        for result in self._rescued if self._report_pending else ():  # the run ended before its summary
+            self._print_failure(result, "failed")
         if self._others or self._display.verbosity:
             super().v2_playbook_on_stats(stats)

@@ -237,11 +237,11 @@ plan:
           type: bool
           sample: false
         disk_needed:
-          description: Bytes that the backup and the staged package need in the state folder.
+          description: Bytes that the backup and the staged package need in the state directory.
           type: int
           sample: 150000000
         backup_id:
-          description: The name of its folder below backup in the state folder.
+          description: The name of its folder below backup in the state directory.
           type: str
           sample: influxdb-1.3.9-1.4.3
         package:

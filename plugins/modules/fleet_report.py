@@ -43,7 +43,7 @@ options:
   plan:
     description:
       - The RV(dbfleet.upgrade.fleet_plan#module:plan) of the run. Empty or not given when none could be made, which is never well.
-      - Its C(direction) tells whether nodes were upgraded (V(upgrade), also when it is missing), or taken back (V(recover), V(rollback)).
+      - Its C(direction) tells whether nodes were upgraded (V(upgrade), also when it is missing), or rolled back (V(recover), V(rollback)).
     type: dict
   nodes:
     description:
@@ -137,7 +137,7 @@ verdict:
   description: The verdict in a sentence, or a few short ones.
   returned: success
   type: str
-  sample: 3 of 3 nodes run InfluxDB 1.4.3 and hold everything they held before.
+  sample: 3 of 3 nodes run InfluxDB 1.4.3 and passed data verification.
 quiet:
   description: Whether the summary was withheld.
   returned: success

@@ -50,6 +50,7 @@ def measure(count, cluster_size, statuses):
 
 
 if __name__ == "__main__":
+    measure(1, 1, ["done"])  # compiles the template
     print(
         "| Fleet | Plan, 1,000 nodes | Relative to 100 | Report, 1,000 nodes | Relative to 100 |\n|---|---|---|---|---|"
     )

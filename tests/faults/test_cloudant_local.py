@@ -105,7 +105,7 @@ def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local])
     with Load(Couch(inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"], ADMIN, 80)):
         refused(one, "traffic", "requests from clients")
     refused(one, "traffic-not-off", "cloudant_db_traffic_is_off", cloudant_db_traffic_is_off=False)
-    refused(one, "one-way", "no way back", fleet_accept=[])
+    refused(one, "one-way", "Rollback is impossible", fleet_accept=[])
 
 
 def test_a_host_that_would_be_named_otherwise_stops_all_while_the_old_release_serves(

@@ -160,3 +160,17 @@ def test_a_playbook_built_from_the_released_entry_points_still_works(tmp_path):
         playbook=str(TESTS / "fixtures" / "released-engine.yml"), fleet_group="influxdb", fleet_path="influxdb"
     )
     assert (run.code, fleet.events) == (0, ["upgrade a1", "upgrade a2"]), run.text
+
+
+@pytest.mark.parametrize("failing", [["a1"], ["a1", "b1"]])
+def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
+    monkeypatch.setitem(installation().settings, "ANSIBLE_STDOUT_CALLBACK", "dbfleet.upgrade.fleet")
+    fleet = Simulation(tmp_path, **{host: {} for host in failing})
+    (tmp_path / "hook.yml").write_text(
+        json.dumps([{"fail": {"msg": "smoke on {{ inventory_hostname }}"}, "loop": [1]}])
+    )
+    run = fleet.run(fleet_hook_after_node="hook.yml")
+    output = (tmp_path / "output.txt").read_text()
+    assert statuses(run) == dict.fromkeys(failing, "rolled_back")
+    assert [output.count(f"smoke on {host}") for host in failing] == [1] * len(failing)
+    assert "One or more items failed" not in output

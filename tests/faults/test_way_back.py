@@ -39,7 +39,7 @@ def test_a_rehearsal_of_the_way_back_changes_nothing(fleet: Callable[..., Fleet]
     before = one.effects("influx1")
     rehearsal = one.run("--check", playbook="rollback", fleet_hosts="influxdb")
     assert rehearsal.code == 0, rehearsal.text
-    assert "1 node to go back to 1.3.9 in 1 wave" in rehearsal.text
+    assert "1 node to roll back to 1.3.9 in 1 wave" in rehearsal.text
     assert one.effects("influx1") == before
     assert not rehearsal.reports.exists()
 

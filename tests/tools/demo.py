@@ -67,7 +67,7 @@ def summary(report: dict[str, Any], page: Path) -> str:
     downtimes = ", ".join(f"{node['name']} {node['downtime']:.2f} s" for node in report["nodes"])
     return f"""\
 {report["verdict"]}
-The run took {report["run"]["seconds"]:.0f} s. Time without service: {downtimes}.
+Duration {report["run"]["seconds"]:.0f} s. Time of downtime: {downtimes}.
 
 Read the report       {page.as_uri()}
 Look into a node      {SHORT_LAB} exec {FLEET} influx1

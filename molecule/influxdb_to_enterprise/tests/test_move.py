@@ -58,5 +58,5 @@ def test_the_first_run_named_the_client_that_wrote_to_the_server_alone() -> None
 
 def test_the_last_run_proved_it_and_the_next_one_had_nothing_to_do() -> None:
     last, [node] = noted("report-last/report.json"), noted("report/report.json")["nodes"]
-    assert last["verdict"].startswith("All data of old1 is in a cluster of InfluxDB 1.8.11-c1.2.0")
+    assert last["verdict"].startswith("All data of old1 is in an InfluxDB cluster 1.8.11-c1.2.0")
     assert node["status"] == "nothing"

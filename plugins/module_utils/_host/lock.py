@@ -51,9 +51,9 @@ def private_dir(path):
     found = os.stat(path)
     if found.st_uid != os.geteuid():
         raise FleetError(
-            "{0} belongs to the user with the number {1}".format(path, found.st_uid),
+            "{0} belongs to uid {1}".format(path, found.st_uid),
             "the user who runs the upgrade, {0}".format(os.geteuid()),
-            "run with become, or give the folder to root after a look at what is in it",
+            "run with become, or review the directory and make root its owner",
         )
     if stat.S_IMODE(found.st_mode) != 0o700:
         os.chmod(path, 0o700)
@@ -172,7 +172,7 @@ def _other_target(lock, claim):
             holder(lock), claim["target"]
         ),
         "the same target, {0}: only that run can be resumed".format(lock.get("target")),
-        "finish with the former target, or run the playbook dbfleet.upgrade.recover, or set fleet_break_lock=true once you have seen to "
+        "finish with the former target, or run the playbook dbfleet.upgrade.recover, or set fleet_break_lock=true once you have checked "
         "the node yourself",
         reason="lock-target",
         held_by=lock,
@@ -209,7 +209,7 @@ def _guard(state_dir, clock=time.time, sleep=time.sleep):
                 os.close(descriptor)
                 raise FleetError(
                     "{0} is busy for more than {1} s".format(state_dir, GUARD_SECONDS),
-                    "a moment without another run",
+                    "no concurrent access to the lock",
                     "look for a stuck process with: fuser {0}".format(state_dir),
                 )
         sleep(0.05)

@@ -30,7 +30,7 @@ def is_verified(facts: Facts) -> bool:
 
 def nothing_to_do(plan_node: Mapping[str, Any]) -> dict[str, str]:
     """Return the outcome of a node that already serves its target version."""
-    return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it answers."}
+    return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it responds."}
 
 
 def plan_node(plan: Mapping[str, Any], name: str) -> dict[str, Any]:

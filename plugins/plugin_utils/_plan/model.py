@@ -37,7 +37,7 @@ class Reader:
 
     def __init__(self, data: Any, where: str) -> None:
         if not isinstance(data, Mapping):
-            raise FleetError(f"{where} is {data!r:.80}", "a dictionary", "Look at the task or the file it comes from")
+            raise FleetError(f"{where} is {data!r:.80}", "a dictionary", "Correct the task or file that supplies it")
         self._data: Mapping[Any, Any] = data
         self.where = where
 
@@ -115,7 +115,7 @@ class Reader:
         return FleetError(
             f"{self.where}: {key} is {self._data.get(key)!r:.80}",
             expected,
-            "Look at the task or the file it comes from",
+            "Correct the task or file that supplies it",
         )
 
     def _texts(self, key: str, entries: list[Any]) -> list[str]:
@@ -399,7 +399,7 @@ def read_plan(entry: Any) -> Plan:
     """Read a plan that was written by to_dict."""
     data = Reader(entry, "The saved plan")
     if data.number("schema") != SCHEMA:
-        raise data.wrong("schema", f"{SCHEMA}, which this release of the collection writes")
+        raise data.wrong("schema", f"{SCHEMA}, which this version of the collection writes")
     return Plan(
         direction=data.one_of("direction", DIRECTIONS),
         path=data.text("path"),

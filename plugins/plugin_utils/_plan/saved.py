@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Plan,
     PlannedNode,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import names
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 
@@ -47,7 +47,7 @@ def _different_wishes(saved: Plan, current: Plan) -> Iterable[str]:
         "direction": (saved.direction, current.direction),
         "pinned path": (saved.path or "automatic", current.path or "automatic"),
         "number of canaries": (saved.canary, current.canary),
-        "limit of a wave": (saved.wave_limit, current.wave_limit),
+        "wave limit": (saved.wave_limit, current.wave_limit),
         "wave to pause after": (saved.pause_after, current.pause_after),
     }
     for what, (before, now) in wishes.items():

@@ -7,21 +7,22 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
+    REFUSED,
     SEVERITIES,
     UPGRADE,
     Finding,
     Plan,
     PlannedNode,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import releases
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names, releases
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import snapshot_space
 
 WIDTH = 110
-BACK = "go back"
+BACK = "roll back"
 _GAP = "  "
 _HEADER = ("node", "cluster", "from", "to", "path", "wave", "state")
 _SHRINKABLE = (0, 1)  # host and cluster names have no limit of their own
@@ -32,11 +33,11 @@ _SEVERITY_TITLES = {
     "error": "Errors: each stops the run",
     "blocker": "Blockers: each stops the run unless its id is in fleet_accept",
     "warning": "Warnings",
-    "info": "For your information",
+    "info": "Information",
 }
 
 
-def table(plan: Plan) -> str:
+def table(plan: Plan, with_reason: bool = True) -> str:
     """Return the plan as text: a row for each node, then the findings by severity, the notes and the verdict."""
     lines = [_title(plan), "", *_nodes(plan.nodes, "upgrade" if plan.direction == FORWARD else BACK)]
     space = snapshot_space({node.name: node.snapshot_bytes for node in plan.nodes})
@@ -45,9 +46,9 @@ def table(plan: Plan) -> str:
     for severity in SEVERITIES:
         lines += _findings(severity, [finding for finding in plan.findings if finding.severity == severity])
     if plan.notes:
-        lines += ["", "Good to know"]
+        lines += ["", "Notes"]
         lines += [line for note in plan.notes for line in _wrapped(note, "  - ", "    ")]
-    lines += ["", *_wrapped(f"Verdict: {plan.verdict}. {plan.verdict_reason}", "", "  ")]
+    lines += ["", *_wrapped(f"Verdict: {plan.verdict}. {plan.verdict_reason if with_reason else ''}", "", "  ")]
     return "\n".join(lines)
 
 
@@ -70,7 +71,7 @@ def _nodes(nodes: Sequence[PlannedNode], change: str) -> list[str]:
     lines = [_line(_HEADER, widths), _line(["-" * width for width in widths], widths)]
     for node, row in zip(nodes, rows[1:], strict=True):
         lines.append(_line(row, widths))
-        if node.reason:
+        if node.reason and node.state != REFUSED:  # a finding explains every refusal
             lines += _wrapped(node.reason, "    ", "    ")
     if any(node.one_way for node in nodes):
         lines.append("* has a step that cannot be undone")
@@ -123,17 +124,11 @@ def _findings(severity: str, findings: Sequence[Finding]) -> list[str]:
     for finding in findings:
         alike.setdefault((finding.id, finding.message, finding.remedy, finding.accepted), []).append(finding.node)
     for (name, message, remedy, accepted), nodes in alike.items():
-        where = f" ({_names(nodes)})" if any(nodes) else ""
+        where = f" ({names(nodes, _NODES_SHOWN)})" if any(nodes) else ""
         lines += _wrapped(f"{name}{where}: {message}{' - accepted' if accepted else ''}", "  ", "    ")
         if remedy and not accepted:
             lines += _wrapped(f"What to do: {remedy}", "    ", "    ")
     return lines
-
-
-def _names(nodes: Iterable[str]) -> str:
-    names = list(dict.fromkeys(nodes))
-    more = f" and {len(names) - _NODES_SHOWN} more" if len(names) > _NODES_SHOWN else ""
-    return ", ".join(names[:_NODES_SHOWN]) + more
 
 
 def _wrapped(text: str, first: str, rest: str) -> list[str]:

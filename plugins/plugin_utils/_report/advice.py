@@ -6,37 +6,50 @@
 
 from __future__ import annotations
 
-import dataclasses
 from collections.abc import Callable, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
-AGAIN = "Run the same playbook again: it looks at every node afresh and goes on where this run stopped."
+AGAIN = "Run the same playbook again: it inspects every node and resumes where this run stopped."
 
 # For an upgrade, and for a way back.
 _NOTHING_LEFT = (
     "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup.",
-    "Nothing. The copies stay on the nodes, and the same upgrade can be run again.",
+    "Nothing. The backups stay on the nodes, and the same upgrade can be run again.",
 )
 
-_MOVED = "Nothing. The old side still has its data, until you remove it."
+_CHECK_FIRST = "Check first which version it runs and whether it serves."
+_UNFINISHED = (
+    "If the run is still active, wait: it replaces this report. Otherwise, check that the nodes are reachable."
+)
+_MOVED = "Nothing. The source keeps its data until you remove it."
 
 # What stops a cluster, as opposed to nodes that only wait behind it.
 _CULPRITS = tuple(name for name in status.BAD if name != "held")
 
 
-@dataclasses.dataclass(frozen=True)
 class _Scene:
-    """What the advice for one node has to know beside it: all nodes, and whether the run takes them back."""
+    """The advice that depends on other nodes, computed once per report."""
 
-    nodes: Sequence[Facts]
-    back: bool
+    def __init__(self, nodes: Sequence[Facts], back: bool) -> None:
+        self.back = back
+        changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
+        lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
+        self.rollback = f"It was not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
+        self.recover = f"To restore the old version instead: {_command('recover', lost)}"
+        # By cluster; None is the whole fleet.
+        self.causes: dict[str | None, list[str]] = {None: []}
+        for node in nodes:
+            for cluster in {None, node["cluster"]} if node["status"] in _CULPRITS else ():
+                self.causes.setdefault(cluster, []).append(f"{node['name']} ({words.STATUS_WORDS[node['status']]})")
 
 
 def advice(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts]:
     """Return the next steps as {nodes, status, steps}, the most urgent first; nodes with the same steps share an entry."""
+    if status.is_provisional(plan, nodes):
+        return [_general(_UNFINISHED, AGAIN)]
     scene = _Scene(nodes, status.goes_back(plan))
     entries: dict[tuple[str, ...], Facts] = {}
     for node in nodes:
@@ -63,20 +76,16 @@ def _nothing(node: Facts, scene: _Scene) -> list[str]:
 def _whole(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts]:
     """Return the next steps that belong to no single node."""
     if not nodes and plan is not None and plan["verdict"] != "refused":
-        return [_general("Look at the inventory and at fleet_hosts: no host was selected.")]
+        return [_general("Check the inventory, --limit and fleet_hosts: no host was selected.")]
     if plan is None and any(node["status"] == "unknown" for node in nodes):
         return []
     if plan is None:
-        return [
-            _general("Mend what kept the plan from being made, which is said below or in the playbook's output.", AGAIN)
-        ]
+        return [_general("Fix the planning error shown below or in the playbook's output.", AGAIN)]
     if plan["verdict"] == "refused":
-        return [_general("Settle what the plan was refused for.", *_settle(plan["findings"]), AGAIN)]
+        return [_general("Fix the errors and blockers.", *_settle(plan["findings"]), AGAIN)]
     if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
         return [
-            _general(
-                "Read the plan below. To carry it out, run the playbook without --check and without fleet_plan_only."
-            )
+            _general("Read the plan below. To apply it, run the playbook without --check and without fleet_plan_only.")
         ]
     if all(node["status"] in status.GOOD for node in nodes):
         if any(node["moves"] for node in nodes):
@@ -115,32 +124,30 @@ def _kept(node: Facts, scene: _Scene) -> str:
     if backup.get("path"):
         kept.append(f"the backup in {backup['path']}" + ("" if backup["verified"] else " (not verified)"))
     if package.get("path"):
-        kept.append(f"the package of {package['version'] or 'the old release'} in {package['path']}")
+        kept.append(f"the package of {package['version'] or 'the old version'} in {package['path']}")
     if kept:
         return f"Kept on the node: {' and '.join(kept)}."
     if scene.back:
-        return "The copies that the upgrade kept are below backup in the state folder on the node, the old package below stage."
-    return "No backup of this run is known: none had been taken by then."
+        return "The node's state directory holds the backup in backup/ and the old package in stage/."
+    return "This run recorded no backup."
 
 
 def _failed(node: Facts, scene: _Scene) -> list[str]:
+    if node["phase"] == "always":
+        return ["Only the always hook failed. Fix it and run the same playbook again, which repeats the hook."]
     if not status.was_changed(node):
-        return ["It was not changed: it runs what it ran before. Mend the cause.", AGAIN]
-    return [_not_rolled_back(node, scene), _kept(node, scene), f"Mend the cause. {AGAIN}"]
+        return ["It was not changed. Fix the cause.", AGAIN]
+    return [_not_rolled_back(node, scene), _kept(node, scene), f"Fix the cause. {AGAIN}"]
 
 
 def _not_rolled_back(node: Facts, scene: _Scene) -> str:
     if node["one_way"]:
         return "It was not rolled back, because the change is one-way."
-    look = "Find out what it runs and whether it serves before anything else."
-    if scene.back:
-        return look
-    changed = [one for one in scene.nodes if one["status"] == "failed" and status.was_changed(one)]
-    return f"It was not rolled back. {look} To have the old release back: {_command('rollback', changed)}"
+    return _CHECK_FIRST if scene.back else scene.rollback
 
 
 def _rolled_back(node: Facts, scene: _Scene) -> list[str]:
-    return [f"It serves {node['from'] or 'its old release'} again, so there is no hurry. Mend the cause.", AGAIN]
+    return [f"It serves {node['from'] or 'its old version'} again. Fix the cause.", AGAIN]
 
 
 def _unverified(node: Facts, scene: _Scene) -> list[str]:
@@ -167,39 +174,38 @@ def _rollback_failed(node: Facts, scene: _Scene) -> list[str]:
             AGAIN,
         ]
     return [
-        "See to this node first: assume that it does not serve. The swap's own record is swap.log in the state folder on the node.",
+        "Fix this node first: assume that it is down. Read swap.log in the state directory on the node.",
         _kept(node, scene),
-        "Change nothing in these copies; they are the way back. Put back by hand what is missing and start the service.",
+        "Do not modify the backup. Restore the missing files manually and start the service.",
         f"When the node serves again, {AGAIN[0].lower()}{AGAIN[1:]}",
     ]
 
 
 def _lost(node: Facts, scene: _Scene) -> list[str]:
-    lost = [one for one in scene.nodes if one["status"] in ("unreachable", "unknown")]
     kept = [_kept(node, scene)] if status.was_changed(node) else []
-    steps = ["See to it that the node can be reached.", *kept, AGAIN]
+    steps = ["Restore the connection to the node.", *kept, AGAIN]
     if scene.back or node["one_way"]:
         return steps
-    return [*steps, f"If you want the old release back instead: {_command('recover', lost)}"]
+    return [*steps, scene.recover]
 
 
 def _held(node: Facts, scene: _Scene) -> list[str]:
-    everyone = [other for other in scene.nodes if other["status"] in _CULPRITS]
-    own = [other for other in everyone if node["cluster"] and other["cluster"] == node["cluster"]]
-    said = words.names(
-        [f"{other['name']} ({words.STATUS_WORDS[other['status']]})" for other in own or everyone] or ["-"]
-    )
+    everyone = scene.causes[None]
+    own = scene.causes.get(node["cluster"]) if node["cluster"] else None
+    said = words.names(own or everyone or ["-"])
     if own:
-        return [f"It was not touched: {said} stopped the cluster {node['cluster']}. Settle that first.", AGAIN]
-    return [f"It was not touched. Settle {said} first." if everyone else "It was not touched.", AGAIN]
+        return [f"It was not changed: {said} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
+    return [f"It was not changed. Fix {said} first." if everyone else "It was not changed.", AGAIN]
 
 
 def _refused(node: Facts, scene: _Scene) -> list[str]:
-    return [*(_settle(node["findings"]) or ["It was not touched. Settle the reason it was refused for."]), AGAIN]
+    return [*(_settle(node["findings"]) or ["It was not changed. Fix the cause."]), AGAIN]
 
 
 def _later(node: Facts, scene: _Scene) -> list[str]:
-    return ["The run was paused before it, as asked. Run the same playbook again to go on."]
+    if status.missed_deadline(node):
+        return ["Not started before fleet_deadline. Run the same playbook again with a new deadline."]
+    return ["Postponed by fleet_pause_after. Run the same playbook again to continue."]
 
 
 def _waiting(node: Facts, scene: _Scene) -> list[str]:

@@ -52,7 +52,7 @@ def write(folder: Path, files: Mapping[str, str]) -> None:
     except OSError as error:
         raise FleetError(
             f"The report cannot be written to {folder}: {error.strerror or error}",
-            "a folder on the controller that can be written",
+            "a writable directory on the controller",
             "name another one in fleet_report_dir",
         ) from error
 

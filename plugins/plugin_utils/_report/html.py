@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -17,12 +18,20 @@ from markupsafe import Markup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import PHASES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, goes_back, is_whole
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
+    BAD,
+    GOOD,
+    goes_back,
+    is_provisional,
+    is_whole,
+    missed_deadline,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.timeline import (
     NARROW,
     WIDE,
     known_since,
     outages,
+    style,
     timed,
     timeline,
 )
@@ -56,14 +65,14 @@ _SOURCES = {
     "cache": "found in the node's package cache",
     "rebuilt": "rebuilt from the files on the node",
 }
-_TODO = {"nothing": "verify only", "refused": "refused", "later": "later, as asked"}
+_TODO = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
 
 # How many troubled nodes are shown unfolded; more would bury the page.
 _UNFOLDED = 5
 
 
-def page(report: Facts) -> str:
-    """Return report.html."""
+@cache
+def _template() -> jinja2.Template:
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(TEMPLATES),
         autoescape=True,
@@ -72,19 +81,22 @@ def page(report: Facts) -> str:
         undefined=jinja2.StrictUndefined,
     )
     environment.filters.update(_FILTERS)
+    return environment.get_template("report.html.j2")
+
+
+def page(report: Facts) -> str:
+    """Return report.html."""
     plan = report["plan"]
-    return environment.get_template("report.html.j2").render(
+    styles = {style(entry["phase"]) for node in report["nodes"] for entry in node["timeline"]}
+    return _template().render(
         report=report,
         banner=banner(report),
         title=words.title(plan),
         eyebrow=_eyebrow(report),
         tiles=_tiles(report),
         drawings=[timeline(report, WIDE), timeline(report, NARROW)],
-        phases=[
-            phase
-            for phase in PHASES
-            if any(entry["phase"] == phase for node in report["nodes"] for entry in node["timeline"])
-        ],
+        phases=[phase for phase in (*PHASES, "hook") if phase in styles],
+        provisional=is_provisional(plan, report["nodes"]),
         beginning=words.moment(min(_moments(report), default=None)),
         marks=_marks(report["nodes"]),
         unfolded=_unfolded(report["nodes"]),
@@ -103,9 +115,13 @@ def banner(report: Facts) -> Facts:
     if report["ok"] and (run["check"] or run["plan_only"]):
         return {"word": "Check mode" if run["check"] else "Plan only", "tone": "wait", "icon": "wait"}
     if report["ok"] and status.get("waiting"):
-        return {"word": "Waits for you", "tone": "wait", "icon": "wait"}
+        return {"word": "Action required", "tone": "wait", "icon": "wait"}
+    if report["ok"] and any(map(missed_deadline, report["nodes"])):
+        return {"word": "Deadline reached", "tone": "wait", "icon": "wait"}
+    if is_provisional(plan, report["nodes"]):
+        return {"word": "No result yet", "tone": "warn", "icon": "ask"}
     if report["ok"]:
-        return {"word": "Paused, as asked" if status.get("later") else "All is well", "tone": "good", "icon": "ok"}
+        return {"word": "Paused" if status.get("later") else "Succeeded", "tone": "good", "icon": "ok"}
     if plan is not None and plan["verdict"] == "refused":
         return {"word": "Refused", "tone": "warn", "icon": "stop"}
     if not report["nodes"]:
@@ -129,7 +145,7 @@ def _tiles(report: Facts) -> list[Facts]:
     run, status = report["run"], report["totals"]["status"]
     changed = status.get("done") or report["totals"]["longest_downtime"] is not None
     took = {
-        "term": "The run took",
+        "term": "Duration",
         "value": words.seconds(run["seconds"]),
         "note": f"{words.clock(run['started'])} to {words.clock(run['ended'])} UTC"
         if run["seconds"] is not None
@@ -145,25 +161,25 @@ def _tiles_of_plan(plan: Facts) -> list[Facts]:
     grave = sum(finding["severity"] in ("error", "blocker") and not finding["accepted"] for finding in plan["findings"])
     return [
         {
-            "term": "To take back" if goes_back(plan) else "To upgrade",
+            "term": "To roll back" if goes_back(plan) else "To upgrade",
             "value": f"{len(upgraded)} of {len(plan['nodes'])}",
-            "note": f"nodes, {words.amount(len(plan['waves']), 'wave')}",
+            "note": f"in {words.amount(len(plan['waves']), 'wave')}",
         },
         {
             "term": "Findings",
             "value": str(len(plan["findings"])),
-            "note": f"{grave} in the way" if grave else "none in the way",
+            "note": f"{grave} blocking" if grave else "none blocking",
         },
         {
             "term": "Disk needed",
             "value": words.size(largest["disk_needed"]) if largest else "–",
-            "note": f"most, by {largest['name']}" if largest else "",
+            "note": f"maximum, on {largest['name']}" if largest else "",
         },
     ]
 
 
 def _tiles_of_upgrade(report: Facts) -> list[Facts]:
-    totals, fate = report["totals"], "taken back" if goes_back(report["plan"]) else "upgraded"
+    totals, fate = report["totals"], "rolled back" if goes_back(report["plan"]) else "upgraded"
     unverified = "rollback_unverified" if goes_back(report["plan"]) else "unverified"
     done = [node for node in report["nodes"] if node["status"] == "done"]
     changed = [node for node in report["nodes"] if node["status"] in ("done", unverified)]
@@ -174,7 +190,7 @@ def _tiles_of_upgrade(report: Facts) -> list[Facts]:
         {
             "term": fate.capitalize(),
             "value": f"{len(done)} of {totals['nodes']}",
-            "note": f"nodes, {words.amount(waves, 'wave')}" if waves else "nodes",
+            "note": f"in {words.amount(waves, 'wave')}" if waves else "",
         },
         {
             "term": "Longest downtime",
@@ -220,7 +236,7 @@ def _queue(report: Facts) -> list[Facts]:
 
 def _plan_findings(report: Facts) -> list[Facts]:
     """Return the plan's findings that no node's details show."""
-    names = [node["name"] for node in report["nodes"]]
+    names = {node["name"] for node in report["nodes"]}
     return [finding for finding in (report["plan"] or {"findings": []})["findings"] if finding["node"] not in names]
 
 
@@ -261,7 +277,7 @@ def _summary(node: Facts) -> str:
 def _todo(node: Facts, plan: Facts) -> str:
     """Return what a plan wants to be done with a node."""
     if node["state"] == "upgrade":
-        back = "finish" if node["one_way"] else "go back"
+        back = "finish" if node["one_way"] else "roll back"
         return back if goes_back(plan) else "move" if node["moves"] else "upgrade"
     return _TODO.get(node["state"], node["state"] or "–")
 
@@ -282,7 +298,7 @@ def _brief(node: Facts) -> str:
 
 def _backup_size(backup: Facts) -> str:
     parts = [words.size(backup["bytes"]) if backup["bytes"] is not None else None]
-    parts.append(f"{backup['files']:,} files" if backup["files"] is not None else None)
+    parts.append(words.amount(backup["files"], "file") if backup["files"] is not None else None)
     return ", ".join(part for part in parts if part)
 
 
@@ -342,6 +358,7 @@ _FILTERS: dict[str, Any] = {
     "moment": words.moment,
     "names": words.names,
     "packages": words.packages,
+    "phase": words.phase,
     "phase_tone": _PHASE_TONES.get,
     "planned_snapshots": words.planned_snapshots,
     "release": _release,

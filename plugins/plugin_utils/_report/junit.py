@@ -67,7 +67,7 @@ def _cases(node: Facts, cluster: str) -> list[ET.Element]:
 
 
 def _phase(entry: Facts, place: str) -> ET.Element:
-    name, detail = entry["phase"] or "phase", entry["detail"] or ""
+    name, detail = words.phase(entry["phase"]), entry["detail"] or ""
     timed = entry["started"] is not None and entry["ended"] is not None
     seconds = entry["ended"] - entry["started"] if timed else 0.0
     if entry["status"] in ("failed", "unfinished"):

@@ -105,7 +105,7 @@ def _details(nodes: Sequence[Facts]) -> str:
         if parts:
             title = escaped(f"{node['name']}: {words.STATUS_WORDS[node['status']]}")
             folded.append(f"<details><summary>{title}</summary>\n\n" + "\n\n".join(parts) + "\n\n</details>")
-    return "\n\n".join(["## Node by node", *folded]) if folded else ""
+    return "\n\n".join(["## Node details", *folded]) if folded else ""
 
 
 def _evidence(node: Facts) -> Iterator[str]:
@@ -118,7 +118,7 @@ def _evidence(node: Facts) -> Iterator[str]:
     yield from (_list(title, lines) for title, lines in words.comparison(node))
     if node["timeline"]:
         phases = [
-            (entry["phase"] or "phase", entry["status"], words.took(entry), entry["detail"] or "")
+            (words.phase(entry["phase"]), entry["status"], words.took(entry), entry["detail"] or "")
             for entry in node["timeline"]
         ]
         yield table(["Phase", "Status", "Took", "Detail"], [[escaped(cell) for cell in phase] for phase in phases])
@@ -142,9 +142,9 @@ def _swap(node: Facts) -> str:
         + ("" if step["status"] in ("ok", None) else f" ({step['status']})")
         for step in swap["steps"]
     ]
-    said = f"Swap, {words.seconds(swap['downtime'])} without service: {', '.join(steps)}."
+    said = f"Swap, {words.seconds(swap['downtime'])} of downtime: {', '.join(steps)}."
     told = escaped(f"{said} {swap['error']}" if swap["error"] else said)
-    return "\n\n".join(filter(None, [told, _list("To be known", swap["notes"])]))
+    return "\n\n".join(filter(None, [told, _list("Notes", swap["notes"])]))
 
 
 def _backup(node: Facts) -> str:
@@ -186,7 +186,7 @@ def _plan(report: Facts) -> str:
         said + ".",
         _target(plan),
         "Waves:\n\n" + "\n".join(lines) if lines else "",
-        _list("To be known", plan["notes"]),
+        _list("Notes", plan["notes"]),
     ]
     return "\n\n".join(part for part in [*parts, _list("Findings", _findings(general))] if part)
 

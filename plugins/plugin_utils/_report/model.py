@@ -69,7 +69,7 @@ def load(text: str, origin: str) -> Facts:
     if not isinstance(saved, dict) or saved.get("schema") != SCHEMA:
         found = saved.get("schema") if isinstance(saved, dict) else type(saved).__name__
         raise FleetError(
-            f"{origin} is no report of schema {SCHEMA} (found: {found})",
+            f"{origin} is not a report of schema {SCHEMA} (found: {found})",
             "a report.json of this version of the collection",
             "render it with the version of the collection that wrote it",
         )

@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain impo
 Reader = Callable[[Any], Any]
 
 PHASES = ("detect", "preflight", "stage", "backup", "upgrade", "verify", "copy", "compare", "finish", "rollback")
+HOOKS = ("before_node", "after_node", "on_failure", "always")
 DIRECTIONS = ("upgrade", "recover", "rollback")
 
 
@@ -30,9 +31,7 @@ def direction(value: Any) -> str:
 
 def text(value: Any) -> str | None:
     """Read a text; a list or dict of texts becomes one sentence."""
-    if isinstance(value, dict):
-        return "; ".join(texts(value)) or None
-    if isinstance(value, list):
+    if isinstance(value, (dict, list)):
         return "; ".join(texts(value)) or None
     if isinstance(value, bool):
         return "yes" if value else "no"
@@ -50,7 +49,7 @@ def setting(value: Any) -> str | None:
 
 
 def changed_default(value: Any) -> str | None:
-    """Read a default that the new release has another one for, {key, old, new, release, consequence}, as a sentence."""
+    """Read a default that the new version has another one for, {key, old, new, release, consequence}, as a sentence."""
     if not isinstance(value, dict) or not value.get("key"):
         return text(value)
     old, new = (json.dumps(value.get(side), ensure_ascii=False) for side in ("old", "new"))
@@ -62,7 +61,7 @@ def changed_default(value: Any) -> str | None:
 def _why(value: Facts) -> str:
     """Say why a setting was dropped: {reason, release, default}."""
     since = f"since {value['release']}" if value.get("release") else ""
-    notes = [note for note in (since, "nothing changes by it" if flag(value.get("default")) else "") if note]
+    notes = [note for note in (since, "no effect" if flag(value.get("default")) else "") if note]
     return (f": {value['reason']}" if value.get("reason") else "") + (f" ({'; '.join(notes)})" if notes else "")
 
 

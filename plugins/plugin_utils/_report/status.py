@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, depth, objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
 
@@ -37,6 +39,16 @@ def is_dry(run: Facts) -> bool:
 def goes_back(plan: Facts | None) -> bool:
     """Say whether a run takes nodes back to an earlier release; one without a plan counts as an upgrade."""
     return plan is not None and plan["direction"] != "upgrade"
+
+
+def is_provisional(plan: Facts | None, nodes: Sequence[Facts]) -> bool:
+    """Return whether this is the report that a run writes at its start."""
+    return plan is None and bool(nodes) and all(node["status"] == "unknown" and node["outcome"] for node in nodes)
+
+
+def missed_deadline(node: Facts) -> bool:
+    """Return whether fleet_deadline postponed a node. fleet_pause_after does so in the plan, before the gate."""
+    return bool(node["status"] == "later" and node["phase"] == "gate")
 
 
 def was_changed(node: Facts) -> bool:
@@ -75,7 +87,7 @@ def judge(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[s
     if not status:
         return _unreported(node, planned, plan, dry)
     if status not in STATUSES:
-        return "unknown", f"The outcome '{status}' is none that this report knows"
+        return "unknown", f"The outcome '{status}' is not recognized"
     doubt = (
         _against_comparison(node, status, plan) or _doubt(node, status, dry) or _uncompared(node, status, planned, plan)
     )
@@ -90,7 +102,7 @@ def _against_comparison(node: Facts, status: str, plan: Facts | None) -> tuple[s
     if status == "done" and goes_back(plan):
         return "rollback_unverified", objection(record)
     if record["differences"] and not record["differences_accepted"]:
-        return "failed", f"The data is not what it was before: {record['differences'][0]}"
+        return "failed", f"The data differs: {record['differences'][0]}"
     return "unverified", objection(record)
 
 
@@ -116,7 +128,7 @@ def _doubt(node: Facts, status: str, dry: bool) -> tuple[str, str] | None:
         if last and last["status"] != "ok":
             return "failed", f"Its {said} did not succeed: {last['detail'] or 'no details were reported'}"
     if status == "nothing" and not _last(node, "verify") and node["outcome"]["phase"] != "verify" and not dry:
-        return "unknown", "Nothing had to be done, but that the node works was not verified"
+        return "unknown", "No change was needed, but the node was not verified"
     return None
 
 
@@ -137,22 +149,22 @@ def _unreported(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> t
     if state in ("refused", "later"):
         return state, planned["reason"]
     if was_changed(node):
-        return "unknown", f"Nothing was heard of it after it entered the phase {last_phase(node)}"
+        return "unknown", f"No result was reported after it entered the phase {last_phase(node)}"
     if plan is None:
-        return "held", "No plan was made, so nothing was done to it"
+        return "held", "No plan was made, so the node was not changed"
     if plan["verdict"] == "refused":
         own = [finding for finding in plan["findings"] if finding["node"] == planned.get("name") and stops(finding)]
         if own:
             return "refused", own[0]["message"]
-        return "held", "The plan was refused, so nothing was done to it"
+        return "held", "The plan was refused, so the node was not changed"
     if dry and state in ("upgrade", "nothing"):
         return ("planned" if state == "upgrade" else "nothing"), planned["reason"]
     if state is None:
         return "unknown", "It is not part of the plan"
     if was_left_ready(node):
-        return "held", "It was made ready and not started"
+        return "held", "It was staged, but not started"
     phase = last_phase(node)
-    seen = f"No outcome was reported; the last phase seen was {phase}" if phase else "Nothing at all was heard of it"
+    seen = f"No outcome was reported; the last phase seen was {phase}" if phase else "The node reported no result"
     return "unknown", seen
 
 

@@ -6,11 +6,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Iterator, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import GOOD
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, stops
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import PARTIAL_PREFIX
 
 _HEAD = ("node", "from", "to", "status", "downtime", "data")
 
@@ -18,17 +20,39 @@ _HEAD = ("node", "from", "to", "status", "downtime", "data")
 _MOST = 30
 
 
-def summary(report: Facts, page: str | None) -> str:
+def summary(report: Facts, page: str | None, plan_shown: bool = False) -> str:
     """Return the summary; page is the path of report.html, None where it was not written."""
     nodes = report["nodes"]
     bad = [node for node in nodes if node["status"] not in GOOD]
     shown = nodes[: max(_MOST, len(bad))]
-    lines = ["", report["verdict"]]
+    findings = list(filter(stops, report["plan"]["findings"])) if plan_shown and report["plan"] else []
+    printed = {split_remedy(one["message"])[0]: one["id"] for one in findings}
+    verdict = report["verdict"]
+    for message, finding_id in printed.items():
+        verdict = verdict.replace(f": {message}", f": see {finding_id} above")
+    lines = ["", verdict, *_errors(report, printed)]
     if shown:
         lines += ["", *_table([_HEAD, *(_row(node) for node in shown)])]
     if len(nodes) > len(shown):
         lines.append(f"and {words.amount(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
     return "\n".join([*lines, "", f"Report: {page}" if page else "No report was written (check mode)."])
+
+
+def _errors(report: Facts, printed: Container[str]) -> Iterator[str]:
+    """Yield each error and remedy that is in neither the verdict nor the printed plan."""
+    plan = report["plan"]
+    errors: dict[str, list[str]] = {plan["verdict_reason"] or "": []} if plan and plan["verdict"] == "refused" else {}
+    for node in report["nodes"]:
+        if node["reason"] and node["status"] in BAD and (node["status"] != "held" or node["outcome"]):
+            errors.setdefault(node["reason"], []).append(node["name"])
+    for error, names in errors.items():
+        description, remedy = split_remedy(error)
+        if description in printed:
+            continue
+        if names and PARTIAL_PREFIX.sub("", description) not in report["verdict"]:
+            yield f"  {words.names(names)}: {error}"
+        elif remedy:
+            yield f"  What to do: {remedy}."
 
 
 def _row(node: Facts) -> Sequence[str]:

@@ -12,30 +12,19 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Sequence
+from itertools import groupby
 
 from markupsafe import Markup
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import PHASES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import HOOKS, PHASES
 
 # Distances between ticks that people can count in, in seconds.
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)
 
 # Phases that belong to a node's wave; the earlier ones are done for all nodes together.
-_WAVE_PHASES = (
-    "backup",
-    "upgrade",
-    "verify",
-    "copy",
-    "compare",
-    "finish",
-    "rollback",
-    "before_node",
-    "after_node",
-    "on_failure",
-    "always",
-)
+_WAVE_PHASES = (*PHASES[PHASES.index("backup") :], *HOOKS)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -109,6 +98,11 @@ def timeline(report: Facts, geometry: Geometry) -> Markup:
     )
 
 
+def style(phase: str | None) -> str:
+    """Return the name of a phase's color in the style sheet and the legend."""
+    return "hook" if phase in HOOKS else str(phase) if phase in PHASES else "other"
+
+
 def timed(node: Facts) -> list[Facts]:
     """Return the phases of a node of which a start or an end is known."""
     return [entry for entry in node["timeline"] if entry["started"] is not None or entry["ended"] is not None]
@@ -144,11 +138,9 @@ def _description(nodes: Sequence[Facts], axis: Axis) -> str:
 def _waves(nodes: Sequence[Facts], axis: Axis, height: float) -> list[Markup]:
     """Return a band for each wave, from the first to the last thing done in it."""
     bands = []
-    for wave in sorted({node["wave"] for node in nodes if node["wave"]}):
-        phases = [
-            entry for node in nodes if node["wave"] == wave for entry in timed(node) if entry["phase"] in _WAVE_PHASES
-        ]
-        if phases:
+    for wave, members in groupby(nodes, key=lambda node: node["wave"]):
+        phases = [entry for node in members for entry in timed(node) if entry["phase"] in _WAVE_PHASES]
+        if wave and phases:
             left = axis.x(min(known_since(entry) for entry in phases))
             right = axis.x(max(_end(entry, axis) for entry in phases))
             bands.append(_band(wave, left, max(right - left, 2), height))
@@ -228,7 +220,6 @@ def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
     left = axis.x(known_since(entry))
     width = max(axis.x(_end(entry, axis)) - left, 2.0)
     state = {"unfinished": "open", "failed": "bad"}.get(entry["status"], "fine")
-    phase = entry["phase"] if entry["phase"] in PHASES else "other"
     cross = (
         Markup('<path class="cross" d="M{x:.1f} {y:.1f}l6 6m0 -6l-6 6"/>').format(x=left + width + 3, y=y + 3)
         if state == "bad"
@@ -239,11 +230,11 @@ def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
         '<rect class="ph-{phase}" x="{x:.1f}" y="{y:.1f}" width="{w:.1f}" height="{h}" rx="2"/>{cross}</g>'
     ).format(
         state=state,
-        name=entry["phase"] or "a phase",
+        name=words.phase(entry["phase"]),
         took=words.took(entry),
         status=entry["status"],
         detail=f" – {entry['detail']}" if entry["detail"] else "",
-        phase=phase,
+        phase=style(entry["phase"]),
         x=left,
         y=y,
         w=width,

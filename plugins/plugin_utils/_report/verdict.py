@@ -9,9 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED, depth
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import HOOKS
 
 Nodes = Sequence[Facts]
 
@@ -20,7 +22,7 @@ _BAD_NEWS = {
     "rollback_failed": ("failed and could not be rolled back", "failed and could not be rolled back"),
     "failed": ("failed", "failed"),
     "unreachable": ("could not be reached", "could not be reached"),
-    "unknown": ("is in a state that is not known", "are in a state that is not known"),
+    "unknown": ("is in an unknown state", "are in an unknown state"),
     "rollback_unverified": ("was rolled back and serves", "were rolled back and serve"),
     "unverified": ("serves", "serve"),
     "rolled_back": ("was rolled back and serves", "were rolled back and serve"),
@@ -30,22 +32,22 @@ _BAD_NEWS = {
 
 # What can be proved of nodes, the most first: said of one node and of several, or about their data.
 _PROVED = {
-    "whole": ("holds everything it held before", "hold everything they held before"),
-    "answers": ("answers", "answer"),
+    "whole": ("passed data verification", "passed data verification"),
+    "answers": ("responds", "respond"),
 }
 _PROVED_OF_DATA = {
     "restored": "the data is that of the restored snapshot, without the changes made since the upgrade",
-    "counts": "the number of values is what it was before (the values themselves were not compared)",
+    "counts": "the number of values is unchanged (the values themselves were not compared)",
     "servers": "the backend servers are up as before",
     "other": "the comparison found no difference",
     "partly": "the data was only partly compared, which was accepted",
     "differs": "the data differs, which was accepted",
-    "series": "metadata and series are what they were before (points were not compared)",
-    "metadata": "the metadata is what it was before (points were not compared)",
+    "series": "metadata and series are unchanged (points were not compared)",
+    "metadata": "the metadata is unchanged (points were not compared)",
 }
 _UNVERIFIED = {"differs": "differs", "partly": "was only partly compared", "not_compared": "was not compared"}
 # The verdict has just said this.
-_PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
+PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
 
 
 def is_ok(plan: Facts | None, nodes: Nodes) -> bool:
@@ -57,7 +59,7 @@ def is_ok(plan: Facts | None, nodes: Nodes) -> bool:
 
 def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
-    if plan is None and nodes and all(node["status"] == "unknown" and node["outcome"] for node in nodes):
+    if status.is_provisional(plan, nodes):
         return f"The state of {_some(nodes)} is unknown{_because(nodes[0]['reason'])}"
     untouched = not any(node["status"] in ("done", "unknown") or status.was_changed(node) for node in nodes)
     if plan is None and untouched:
@@ -65,7 +67,7 @@ def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     if plan is not None and plan["verdict"] == "refused" and untouched:
         return "The plan was refused, so nothing was changed" + _because(plan["verdict_reason"] or _worst_reason(nodes))
     if not nodes:
-        return "There was no node: nothing was changed and nothing was proved."
+        return "No node was selected: nothing was changed or verified."
     back = status.goes_back(plan)
     start = _dry(run, nodes, back) if status.is_dry(run) and not _with(nodes, "done") else None
     if is_ok(plan, nodes):
@@ -75,7 +77,7 @@ def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
 
 def _because(reason: str | None) -> str:
     """Return how the sentence ends. What to do about it stands where the node does."""
-    return f": {words.sentence(reason.partition(' What to do: ')[0])}." if reason else "."
+    return f": {words.sentence(split_remedy(reason)[0])}." if reason else "."
 
 
 def _worst_reason(nodes: Nodes) -> str | None:
@@ -107,7 +109,7 @@ def _release(nodes: Nodes) -> str:
     found = words.releases(nodes)
     if len({words.release(node) for node in nodes}) == 1 and found:
         return found
-    return f"the release planned for {_verb(nodes, 'it', 'them')}{f' ({found})' if found else ''}"
+    return f"the version planned for {_verb(nodes, 'it', 'them')}{f' ({found})' if found else ''}"
 
 
 def _good(nodes: Nodes, back: bool) -> str:
@@ -120,8 +122,12 @@ def _good(nodes: Nodes, back: bool) -> str:
         reasons = dict.fromkeys(words.sentence(node["reason"]) for node in waiting)
         parts.append(f"{_some(waiting)} {_verb(waiting, 'waits', 'wait')} for you: {'; '.join(reasons)}")
     verb = _verb(later, "is", "are")
-    rest = f" {words.amount(len(later), 'node')} {verb} left for later, as asked." if later else ""
+    rest = f" {words.amount(len(later), 'node')} {verb} postponed{_by_deadline(later)}." if later else ""
     return f"{'; '.join(parts) or 'Nothing was changed'}.{rest}"
+
+
+def _by_deadline(later: Nodes) -> str:
+    return " by fleet_deadline" if any(map(status.missed_deadline, later)) else ""
 
 
 def _done(done: Nodes, nodes: Nodes, back: bool) -> str:
@@ -147,13 +153,13 @@ def _only_there(there: Nodes, nodes: Nodes, back: bool) -> str:
             f"There was nothing to undo: {_some(there)} {_verb(there, 'runs', 'run')} {_release(there)}{_proof(there)}"
         )
     if any(node["moves"] for node in there):
-        return f"The data of {_some(there)} has moved already; nothing was changed"
-    return f"{_share(there, nodes)} ran {_release(there)} already{_proof(there)}; nothing was changed"
+        return f"The data of {_some(there)} was already migrated; nothing was changed"
+    return f"{_share(there, nodes)} already ran {_release(there)}{_proof(there)}; nothing was changed"
 
 
 def _also_there(there: Nodes, done: Nodes, back: bool) -> str:
     release = "it" if _release(there) == _release(done) else _release(there)
-    return f"{_some(there)} {'had nothing to undo' if back else f'ran {release} already'}{_proof(there)}"
+    return f"{_some(there)} {'had nothing to undo' if back else f'already ran {release}'}{_proof(there)}"
 
 
 def _proof(nodes: Nodes) -> str:
@@ -189,12 +195,12 @@ def _dry(run: Facts, nodes: Nodes, back: bool) -> str:
     parts = []
     if planned:
         waves = words.amount(len({node["wave"] for node in planned}), "wave")
-        fate = "go back" if back else "move" if any(node["moves"] for node in planned) else "be upgraded"
+        fate = "roll back" if back else "move" if any(node["moves"] for node in planned) else "be upgraded"
         parts.append(f"{_share(planned, nodes)} would {fate} to {_release(planned)} in {waves}")
     if there:
         parts.append(_would_stay(there, planned, back))
     if later:
-        parts.append(f"{words.amount(len(later), 'node')} {_verb(later, 'is', 'are')} left for later, as asked")
+        parts.append(f"{words.amount(len(later), 'node')} {_verb(later, 'is', 'are')} postponed")
     kind = "Check mode" if run["check"] else "Plan only"
     return f"{kind}, nothing was changed" + (f": {', '.join(parts)}" if parts else "")
 
@@ -209,28 +215,28 @@ def _would_stay(there: Nodes, planned: Nodes, back: bool) -> str:
 def _so_far(nodes: Nodes, back: bool) -> str:
     """Return how many nodes are where they should be, to begin a sentence about those that are not."""
     done, there, later = _with(nodes, "done"), _with(nodes, "nothing"), _with(nodes, "later")
-    what = "taken back" if back else "moved" if any(node["moves"] for node in nodes) else "upgraded"
+    what = "rolled back" if back else "moved" if any(node["moves"] for node in nodes) else "upgraded"
     if _with(nodes, "unverified", "rollback_unverified"):
         what += " and verified"
     parts = [f"{len(done)} of {words.amount(len(nodes), 'node')} {what}"]
     if there:
-        was = _verb(there, "was there already", "were there already")
+        was = _verb(there, "was up to date", "were up to date")
         parts.append(f"{len(there)} {'had nothing to undo' if back else was}")
     if later:
-        parts.append(f"{len(later)} left for later, as asked")
+        parts.append(f"{len(later)} postponed{_by_deadline(later)}")
     return ", ".join(parts)
 
 
 def _bad(nodes: Nodes, back: bool, start: str) -> str:
     groups = [group for group in (_with(nodes, name) for name in status.BAD) if group]
     if not groups:
-        return f"{start}, but no plan that allowed it is known."
+        return f"{start}, but the report has no valid plan."
     # With one culprit the sentence has room for its reason; with more, the reasons are below.
     culprits = [node for group in groups for node in group if node["status"] != "held"] or groups[0]
     if len(culprits) > 1:
         return "; ".join([start, *(_news(group, back) for group in groups)]) + "."
     held = _with(nodes, "held") if culprits[0]["status"] != "held" else []
-    start = f"{start}; {_news(culprits, back)}{_because(_PARTIAL_PREFIX.sub('', culprits[0]['reason'] or ''))}"
+    start = f"{start}; {_news(culprits, back)}{_because(PARTIAL_PREFIX.sub('', culprits[0]['reason'] or ''))}"
     return f"{start} {_news(held, back)}." if held else start
 
 
@@ -239,12 +245,12 @@ def _news(group: Nodes, back: bool) -> str:
     node = group[0]
     said = _verb(group, *_BAD_NEWS[node["status"]])
     if back and node["status"] == "rollback_failed":
-        said = "could not be recovered" if any(node["one_way"] for node in group) else "could not be taken back"
+        said = "could not be recovered" if any(node["one_way"] for node in group) else "could not be rolled back"
     if len(group) == 1 and node["status"] in ("rolled_back", "rollback_unverified") and node["from"]:
         said = f"was rolled back to {node['to' if back else 'from']} and serves"
     if node["status"] in ("unverified", "rollback_unverified"):
         results = dict.fromkeys(_UNVERIFIED.get(one["data"], "is not verified") for one in group)
         said += f", but {_verb(group, 'its', 'their')} data {' or '.join(results)}"
     if len(group) == 1 and node["status"] == "failed" and node["phase"]:
-        said = f"failed in the phase {node['phase']}"
+        said = f"failed in the {node['phase']} {'hook' if node['phase'] in HOOKS else 'phase'}"
     return f"{words.names([node['name'] for node in group])} {said}"

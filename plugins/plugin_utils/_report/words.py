@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import HOOKS
 
 # More names than these are not read in a sentence.
 FEW = 3
@@ -21,7 +22,7 @@ STATUS_WORDS = {
     "done": "done",
     "nothing": "nothing to do",
     "planned": "planned",
-    "later": "later, as asked",
+    "later": "postponed",
     "waiting": "waits for you",
     "held": "held back",
     "refused": "refused",
@@ -29,7 +30,7 @@ STATUS_WORDS = {
     "unverified": "not verified",
     "rollback_unverified": "rolled back, not verified",
     "unreachable": "unreachable",
-    "unknown": "not known",
+    "unknown": "unknown",
     "failed": "failed",
     "rollback_failed": "rollback failed",
 }
@@ -58,10 +59,10 @@ CONFIG_TERMS = {
 _PRODUCTS = (
     ("influxdb_enterprise", "InfluxDB Enterprise"),
     ("influxdb_cluster", "InfluxDB Cluster"),
-    ("influxdb_to_enterprise", "a cluster of InfluxDB"),
+    ("influxdb_to_enterprise", "an InfluxDB cluster"),
     ("influxdb", "InfluxDB"),
-    ("cloudant_lb", "the load balancer of Cloudant Local"),
-    ("cloudant_to_new_cluster", "a cluster of CouchDB"),
+    ("cloudant_lb", "the Cloudant Local load balancer"),
+    ("cloudant_to_new_cluster", "a CouchDB cluster"),
     ("cloudant", "Cloudant Local"),
     ("couchdb", "Apache CouchDB"),
     ("haproxy", "HAProxy"),
@@ -73,6 +74,11 @@ _BY_PRODUCT = ("couchdb", "haproxy")
 def tone(status: str) -> str:
     """Return the tone in which a status is shown: good, wait, warn or bad."""
     return _STATUS_TONES.get(status, "bad")
+
+
+def phase(name: str | None) -> str:
+    """Return the label of a phase or hook."""
+    return f"{name} hook" if name in HOOKS else name or "phase"
 
 
 def product(*names: str | None) -> str | None:
@@ -99,7 +105,7 @@ def release(node: Facts) -> str:
 def releases(nodes: Iterable[Facts]) -> str:
     """Return the releases that nodes are to run: a few are named, more are counted; empty where none is known."""
     found = list(dict.fromkeys(release(node) for node in nodes if release(node)))
-    return amount(len(found), "release") if len(found) > FEW else names(found) if found else ""
+    return amount(len(found), "version") if len(found) > FEW else names(found) if found else ""
 
 
 def targets(plan: Facts | None) -> str:
@@ -197,7 +203,7 @@ def data(node: Facts) -> str:
     """Return in a few words what the comparison of a node's data found."""
     # Older reports hold the upgrade's comparison where the rollback made none.
     if node["data"] == "differs" and node["status"] == "rolled_back" and objection(node["fingerprint"]):
-        return summary(node["fingerprint"]).replace("differs", "differed on the new release", 1)
+        return summary(node["fingerprint"]).replace("differs", "differed on the new version", 1)
     return summary(node["fingerprint"])
 
 

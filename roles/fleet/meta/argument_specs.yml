@@ -187,11 +187,11 @@ argument_specs:
     author: dbfleet contributors
     short_description: Lock a node and stage everything that its upgrade needs
     description:
-      - Changes nothing but the state folder. A node that runs the target already is verified instead.
+      - Changes nothing but the state directory. A node that runs the target already is verified instead.
     options: *options
   installer:
     author: dbfleet contributors
-    short_description: Put a product's own installer into a node's state folder
+    short_description: Put a product's own installer into a node's state directory
     description:
       - For the roles of paths. Sets C(fleet_installer) to its path.
     options:
@@ -204,7 +204,7 @@ argument_specs:
         default: /var/lib/dbfleet
   installable:
     author: dbfleet contributors
-    short_description: Check whether the package of the new release can be installed
+    short_description: Check whether the package of the new version can be installed
     description:
       - For the roles of paths. Adds to C(fleet_findings), and notes in C(fleet_displaced) the packages that have to go for the new one.
     options:
@@ -223,7 +223,7 @@ argument_specs:
         default: false
   packages:
     author: dbfleet contributors
-    short_description: Put the packages of the new and the old release into a node's state folder and prove them
+    short_description: Put the packages of the new and the old version into a node's state directory and prove them
     description:
       - For the roles of paths. Sets C(fleet_new_package) and C(fleet_old_package), results of M(dbfleet.upgrade.node_package).
       - The old one stays empty where the finding C(rollback-none) was accepted.
@@ -243,14 +243,14 @@ argument_specs:
             type: str
             required: true
           sha256:
-            description: SHA-256 that a repository's package of the new release has to have, empty for any.
+            description: SHA-256 that a repository's package of the new version has to have, empty for any.
             type: str
             required: true
       fleet_packages:
         description: What was read of the packages that the node asked for, C(new) and C(old), each empty to look for it on the node.
         type: dict
       fleet_target_version:
-        description: The new release.
+        description: The new version.
         type: str
       fleet_state_dir:
         description: Folder on the node for state, packages and copies.
@@ -276,7 +276,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Take a node through backup, upgrade and verification
     description:
-      - Starts only if every node that must come before has proved itself done. Goes back to the old release on failure.
+      - Starts only if every node that must come before has proved itself done. Goes back to the old version on failure.
     options: *options
   release:
     author: dbfleet contributors

@@ -1,5 +1,5 @@
 ---
-- name: Ask the package system
+- name: Query the installed packages
   dbfleet.upgrade.node_info:
     package: "{{ fleet_products[0].product.package }}"
     program: "{{ fleet_products[0].product.program }}"

@@ -1,9 +1,9 @@
 ---
 # For the roles of paths. Where nobody has read the package, nobody knows what it asks for.
-- name: Check whether the new release can be installed
+- name: Check whether the new version can be installed
   when: fleet_offer.relations is defined
   block:
-    - name: Ask the node's package manager
+    - name: Test the installation with the package manager
       dbfleet.upgrade.node_install_info:
         name: "{{ fleet_offer.name }}"
         binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -16,7 +16,7 @@
       register: __fleet_installation
       failed_when: false
 
-    - name: Note what is in the way, and which packages have to go for the new one
+    - name: Record installation blockers and displaced packages
       ansible.builtin.set_fact:
         fleet_findings: "{{ fleet_findings + ([] if fleet_resumes | default(false) else __fleet_obstacles) }}"
         fleet_displaced: "{{ __fleet_installation.displaced | default([]) }}"

@@ -1,6 +1,6 @@
 ---
 # What can be proved of an installer is its SHA-256, and the controller did so. It keeps its name and can be run.
-- name: Make the folder for packages
+- name: Create the staging directory
   ansible.builtin.file:
     path: "{{ fleet_state_dir }}/stage"
     state: directory
@@ -17,6 +17,6 @@
     mode: "0700"
   register: __fleet_copied
 
-- name: Note where it is
+- name: Record the installer's path
   ansible.builtin.set_fact:
     fleet_installer: "{{ __fleet_copied.dest }}"

@@ -1,5 +1,5 @@
 ---
-- name: Stage the new release
+- name: Stage the new package
   dbfleet.upgrade.node_package:
     name: "{{ fleet_change.name }}"
     binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -11,7 +11,7 @@
     sha256: "{{ fleet_packages.new.sha256 | default(fleet_change.sha256) or omit }}"
   register: __fleet_new
 
-- name: Stage the way back
+- name: Stage the rollback package
   dbfleet.upgrade.node_package:
     name: "{{ fleet_change.name }}"
     binary: "{{ fleet_node.binary | default(omit, true) }}"
@@ -23,7 +23,7 @@
   register: __fleet_old
   when: "'rollback-none' not in fleet_findings | map(attribute='id')"
 
-- name: Keep the packages that the new release displaces
+- name: Keep the packages that the new version displaces
   dbfleet.upgrade.node_package:
     name: "{{ item.name }}"
     version: "{{ item.version }}"
@@ -34,12 +34,12 @@
     label: "{{ item.name }}"
   register: __fleet_displaced
 
-- name: Note what was staged
+- name: Record the staged packages
   ansible.builtin.set_fact:
     fleet_new_package: "{{ __fleet_new }}"
     fleet_old_package: "{{ {} if __fleet_old is skipped else __fleet_old }}"
     fleet_rollback_staged: "{{ __fleet_way_back }}"
     fleet_displaced_packages: "{{ __fleet_displaced.results | map('dbfleet.upgrade.fleet', 'swap_package') }}"
-    fleet_staged_detail: "{{ __fleet_new.path | basename }}, way back {{ __fleet_way_back.source | default('none') }}"
+    fleet_staged_detail: "{{ __fleet_new.path | basename }}, rollback package {{ __fleet_way_back.source | default('none') }}"
   vars:
     __fleet_way_back: "{{ {} if __fleet_old is skipped else __fleet_old | dbfleet.upgrade.fleet('way_back', fleet_rollback_package) }}"

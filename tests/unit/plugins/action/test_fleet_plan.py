@@ -103,7 +103,7 @@ def test_a_saved_plan_that_does_not_fit_is_refused(tmp_path: Path) -> None:
     run(node("a"), dest=str(saved))
     result = run(node("a", version="1.3.8"), saved=str(saved), dest=str(tmp_path / "new.json"))
     assert (result["verdict"], result["plan"]["verdict"], result["plan"]["waves"]) == ("refused", "refused", [])
-    assert result["reason"] == "The saved plan does not fit what was found: a ran 1.3.9 and runs 1.3.8."
+    assert result["reason"] == "The saved plan no longer matches the fleet: a ran 1.3.9 and runs 1.3.8."
     assert result["reason"].split()[-1] in result["table"]
 
 

@@ -47,8 +47,7 @@ def test_everything_is_written(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert sorted(path.name for path in dest.iterdir()) == FILES
     assert result["ok"] and not result["changed"]
     assert result["verdict"] == (
-        "3 of 3 nodes run InfluxDB 1.4.3;"
-        " the number of values is what it was before (the values themselves were not compared)."
+        "3 of 3 nodes run InfluxDB 1.4.3; the number of values is unchanged (the values themselves were not compared)."
     )
     named = {"report": "report.json", "html": "report.html", "markdown": "report.md", "junit": "junit.xml"}
     assert {key: result[key] for key in named} == {key: str(dest / name) for key, name in named.items()}

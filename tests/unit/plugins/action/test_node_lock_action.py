@@ -30,7 +30,7 @@ def lock(**controller: Any) -> dict[str, Any]:
         (lock(), "7", 9999.0, True, "running on this controller"),
         (lock(), None, 0.0, False, None),
         (lock(), "8", 0.0, False, None),  # the number went to another process
-        (lock(boot_id="b0"), "7", 899.0, False, "sign of life 899 s ago"),
+        (lock(boot_id="b0"), "7", 899.0, False, "last active 899 s ago"),
         (lock(boot_id="b0"), "7", 900.0, False, None),
         (lock(boot_id="b0"), "7", 0.0, True, None),
         (lock(host="ctl2"), None, 10.0, False, "fleet_break_lock=true"),

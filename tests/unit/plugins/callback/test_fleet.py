@@ -84,3 +84,19 @@ def test_the_verdict_is_the_last_word(tmp_path: Path) -> None:
 def test_who_asks_for_more_gets_all(tmp_path: Path) -> None:
     said = run(tmp_path, "- import_playbook: dbfleet.upgrade.influxdb", "-v")
     assert "TASK [dbfleet.upgrade.fleet : Read the package]" in said and "PLAY RECAP" in said
+
+
+def test_a_refusal_is_printed_once(tmp_path: Path) -> None:
+    options = (
+        "-e",
+        '{"fleet_package": {"repository": "influxdb"}, "ansible_ssh_common_args": "-o ProxyCommand=false"}',
+    )
+    said = run(tmp_path, "- import_playbook: dbfleet.upgrade.influxdb", *options)
+    assert said.count("cannot be reached") == said.count("Preflight failed on influx1") == 1
+
+
+def test_unmatched_hosts_and_unrescued_failures_are_shown(tmp_path: Path) -> None:
+    playbook = "- import_playbook: dbfleet.upgrade.cleanup\n- import_playbook: dbfleet.upgrade.report"
+    said = run(tmp_path, playbook, "-e", "fleet_hosts=nobody")
+    assert "no hosts matched" in said
+    assert said.count("report.json cannot be read") == 1 and "Task failed" not in said

@@ -34,7 +34,7 @@ class Terminal(io.StringIO):
 
 @pytest.fixture
 def terminal(monkeypatch: pytest.MonkeyPatch) -> Terminal:
-    monkeypatch.setattr(shutil, "get_terminal_size", lambda: os.terminal_size((60, 6)))
+    monkeypatch.setattr(shutil, "get_terminal_size", lambda **options: os.terminal_size((60, 6)))
     return Terminal()
 
 

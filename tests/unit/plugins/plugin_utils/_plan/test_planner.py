@@ -16,8 +16,9 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import Plan, PlannedNode, read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import cut_waves, make_plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import cut_waves
 
 PACKAGE = {"name": "influxdb", "version": "1.4.3", "arch": "amd64", "sha256": "ab" * 32, "size": 1000}
 
@@ -122,7 +123,11 @@ def test_a_pause_leaves_the_later_waves_for_another_run() -> None:
     made = plan(*THREE_CLUSTERS, pause_after=1)
     assert made.waves == (("a1", "b1", "c1"),)
     later = entry(made, "a3")
-    assert (later.state, later.wave, later.reason) == ("later", 3, "This run pauses after wave 1; run again to go on")
+    assert (later.state, later.wave, later.reason) == (
+        "later",
+        3,
+        "This run pauses after wave 1; run again to continue",
+    )
     assert made.verdict_reason == "3 nodes to be upgraded to 1.4.3 in 1 wave; 3 left for another run."
 
 
@@ -328,14 +333,12 @@ def test_all_findings_of_all_nodes_are_listed_together() -> None:
         ("c", "disk-space", "error"),
         ("d", "node-unreachable", "blocker"),
     ]
-    assert made.verdict_reason == (
-        "Nothing is upgraded until this is settled: disk-space, node-unreachable, one, version-path (on a, b, c, d)."
-    )
+    assert made.verdict_reason == ("Preflight failed on a, b, c, d (disk-space, node-unreachable, one, version-path).")
 
 
 def test_a_long_list_of_nodes_is_cut() -> None:
     made = plan(*(node(f"n{number}", version="2.0.0") for number in range(8)))
-    assert "(on n0, n1, n2, n3, n4 and 3 more)" in made.verdict_reason
+    assert "on n0, n1, n2, n3, n4 and 3 more (" in made.verdict_reason
 
 
 def test_one_machine_under_two_names_is_refused() -> None:
@@ -357,7 +360,10 @@ def test_a_node_that_cannot_be_reached_stops_the_run() -> None:
     made = plan(node("a"), node("b", reachable=False, reason="No route to host.", product="", version=""))
     assert made.verdict == "refused"
     assert made.waves == ()
-    assert (entry(made, "b").state, entry(made, "b").reason) == ("refused", "It cannot be reached: No route to host")
+    assert (entry(made, "b").state, entry(made, "b").reason) == (
+        "refused",
+        "The node cannot be reached: No route to host",
+    )
 
 
 def test_a_node_that_cannot_be_reached_is_left_out_if_that_is_accepted() -> None:
@@ -401,7 +407,7 @@ def test_a_role_that_detection_found_counts() -> None:
     one = node("lb", product="cloudant", version="1.0.0.5", role="cloudant_lb")
     assert entry(plan(one, target_version="1.1.0"), "lb").path == "cloudant_lb"
     made = plan(one, target_version="1.1.0", path="cloudant_db")
-    assert "one for the path cloudant_lb, and this run is pinned to cloudant_db" in made.findings[0].message
+    assert "needs the path cloudant_lb, and this run is pinned to cloudant_db" in made.findings[0].message
 
 
 @pytest.mark.parametrize(("accept", "verdict"), [([], "refused"), (["one-way"], "go")])
@@ -515,7 +521,7 @@ def test_what_is_undone(direction: str, facts: dict[str, Any], expected: tuple[s
 def test_nodes_go_back_in_waves_too() -> None:
     made = back(*(node(name, "a", version="1.4.3", last=LAST) for name in ("a1", "a2")))
     assert (made.waves, entry(made, "a2").after) == ((("a1",), ("a2",)), ("a1",))
-    assert made.verdict_reason == "2 nodes to go back to 1.3.9 in 2 waves."
+    assert made.verdict_reason == "2 nodes to roll back to 1.3.9 in 2 waves."
     assert made.notes == ()
 
 
@@ -529,7 +535,7 @@ def test_of_a_cluster_with_two_releases_the_newer_goes_back() -> None:
         node("c2", "c", version="1.3.9", unfinished=earlier),
     )
     assert [one.name for one in made.nodes if one.state == "nothing"] == ["a2"]
-    assert entry(made, "a2").reason == "It runs what others of its cluster go back to"
+    assert entry(made, "a2").reason == "It already runs its cluster's rollback target"
     assert entry(made, "b1").to_version == "1.2.4"
 
 
@@ -548,12 +554,12 @@ def test_what_speaks_against_one_node_keeps_no_other_from_its_way_back() -> None
 @pytest.mark.parametrize(
     ("facts", "verdict", "reason"),
     [
-        ({"version": "1.4.3"}, "nothing", "No change is left to be undone on a."),
+        ({"version": "1.4.3"}, "nothing", "There is no change to roll back on a."),
         ({"reachable": False}, "refused", "None of the nodes can be reached."),
         (
             {"findings": [found("lock-held", "error")]},
             "refused",
-            "None of the nodes can be taken back: It is lock-held (a).",
+            "None of the nodes can be rolled back: It is lock-held (a).",
         ),
     ],
 )
@@ -699,7 +705,7 @@ def test_a_pause_that_is_over_matches() -> None:
         (THREE_CLUSTERS, {"package": None}, "and now not known"),
         (THREE_CLUSTERS, {"path": "influxdb"}, "The pinned path was automatic and is influxdb"),
         (THREE_CLUSTERS, {"canary": 1}, "The number of canaries was 0 and is 1"),
-        (THREE_CLUSTERS, {"wave_limit": 2}, "The limit of a wave was 10 and is 2"),
+        (THREE_CLUSTERS, {"wave_limit": 2}, "The wave limit was 10 and is 2"),
         (THREE_CLUSTERS, {"pause_after": 1}, "The wave to pause after was 0 and is 1"),
     ],
 )
@@ -724,7 +730,7 @@ def test_a_node_that_was_done_from_the_start_does_not_excuse_another_order() -> 
 def test_a_saved_plan_that_was_refused_does_not_match() -> None:
     nodes = [node("a", findings=[found("odd", "blocker")])]
     [difference] = matches(plan(*nodes), plan(*nodes, accept=["odd"]))
-    assert difference.startswith("The saved plan was refused itself: Nothing is upgraded until this is settled: odd")
+    assert difference.startswith("The saved plan was refused itself: Preflight failed on a (odd)")
 
 
 def test_a_node_that_was_done_and_is_not_any_more_does_not_match() -> None:

@@ -51,7 +51,6 @@ influx2  metrics  1.4.2  1.4.3  influxdb  2     upgrade
 solo     -        1.4.3  1.4.3  -         -     nothing
     It runs 1.4.3 already
 away     -        ?      1.4.3  -         -     refused
-    It cannot be reached: No route to host
 
 Blockers: each stops the run unless its id is in fleet_accept
   backup-port (influx1, influx2): Port 8088 is closed
@@ -59,10 +58,10 @@ Blockers: each stops the run unless its id is in fleet_accept
   node-unreachable (away): The node cannot be reached: No route to host - accepted
 
 Warnings
-  accept-unknown: fleet_accept names odd, and nothing that was found has this id
+  accept-unknown: fleet_accept names odd, but no finding has this id
     What to do: Check the spelling, or take it out of fleet_accept
 
-Verdict: refused. Nothing is upgraded until this is settled: backup-port (on influx1, influx2)."""
+Verdict: refused. Preflight failed on influx1, influx2 (backup-port)."""
     away = {**nodes[3], "version": ""}
     assert shown(*nodes[:3], away, package=package, accept=["node-unreachable", "odd"]) == expected
 
@@ -77,8 +76,8 @@ def test_the_way_back_is_called_so() -> None:
     last = {"id": "influxdb-1.4.2-1.4.3", "source": "1.4.2", "target": "1.4.3"}
     text = shown(node("a", version="1.4.3", last=last), node("b", version="1.8.10"), direction="rollback")
     assert text.splitlines()[0] == "Plan: rollback to 1.4.2"
-    assert text.splitlines()[4].endswith("go back")
-    assert text.splitlines()[-1] == "Verdict: go. 1 node to go back to 1.4.2 in 1 wave."
+    assert text.splitlines()[4].endswith("roll back")
+    assert text.splitlines()[-1] == "Verdict: go. 1 node to roll back to 1.4.2 in 1 wave."
 
 
 def test_what_can_only_be_finished_is_called_so() -> None:
@@ -93,14 +92,14 @@ def test_steps_that_cannot_be_undone_are_marked() -> None:
     text = shown(node("db1", product="cloudant", version="1.0.0.5"), target_version="1.1.0")
     assert "upgrade*" in text
     assert "* has a step that cannot be undone" in text
-    assert "There is no way back: Cloudant Local cannot be" in text
+    assert "Rollback is impossible: Cloudant Local cannot be" in text
 
 
 def test_a_pause_and_the_notes_are_shown() -> None:
     text = shown(node("a", "x", version="1.3.9"), node("b", "x", version="1.3.9"), pause_after=1)
     assert "2     later" in text
     assert "This run pauses after wave 1" in text
-    assert "Good to know\n  - From 1.4, requests larger than max-body-size" in text
+    assert "Notes\n  - From 1.4, requests larger than max-body-size" in text
 
 
 def test_it_fits_a_terminal() -> None:

@@ -154,14 +154,14 @@ def test_what_is_to_be_read() -> None:
         (
             "green",
             ["Upgrade report · InfluxDB 1.4.3 · ", "Upgraded", "for influx-1, influx-2 and influx-3"],
-            ["go back"],
+            ["roll back"],
         ),
         (
             "rollback",
             [
                 "Rollback report · InfluxDB 1.3.9 · ",
-                "Taken back",
-                "1.4.3 → 1.3.9 go back",
+                "Rolled back",
+                "1.4.3 → 1.3.9 roll back",
                 "verify only",
                 "2 nodes: counts match (values not compared)",
                 "start not known",
@@ -169,7 +169,7 @@ def test_what_is_to_be_read() -> None:
             ],
             ["pgraded", "SHA-256"],
         ),
-        ("plan of a rollback", ["Rollback report", "To take back2 of 3"], []),
+        ("plan of a rollback", ["Rollback report", "To roll back2 of 3"], []),
         ("refused at once", ["Upgrade report · InfluxDB · r"], []),
         (
             "fleet",
@@ -187,7 +187,7 @@ def test_what_is_to_be_read() -> None:
                 "[http] auth-enabled = true",
                 "[http] max-body-size: no limit → 25000000 since 1.4",
                 '[cluster] query-timeout → [coordinator] query-timeout = "30s"',
-                "and its port (8083) stays closed (since 1.3; nothing changes by it)",
+                "and its port (8083) stays closed (since 1.3; no effect)",
                 "[meta] internal-shared-secret = ***",
             ],
             ["= None", "{'", "null"],
@@ -209,8 +209,8 @@ def test_those_in_trouble_are_unfolded() -> None:
     ("name", "word", "tone"),
     [
         ("mixed", "Needs attention", "bad"),
-        ("green", "All is well", "good"),
-        ("rollback", "All is well", "good"),
+        ("green", "Succeeded", "good"),
+        ("rollback", "Succeeded", "good"),
         ("nothing", "Nothing was done", "bad"),
         ("plan only", "Plan only", "wait"),
         ("refused", "Refused", "warn"),

@@ -61,7 +61,7 @@ def test_what_is_to_be_read() -> None:
     row = "| metrics-b1.rack7.berlin.example.net | metrics-b | 1 | 1.3.9 | 1.4.3 | done | 0.24 s | counts match (values not compared) |"
     for said in [
         row,
-        "- **edge-1** (rollback failed): See to this node first",
+        "- **edge-1** (rollback failed): Fix this node first",
         "```diff\n--- influxdb.conf (1.3.9)",
         "shared-secret = ***",
     ]:
@@ -95,7 +95,7 @@ def test_what_is_to_be_read() -> None:
                 r"- \[http\] auth-enabled = true",
                 r"- \[http\] max-body-size: no limit → 25000000 since 1.4",
                 r'- \[cluster\] query-timeout → \[coordinator\] query-timeout = "30s"',
-                r"and its port (8083) stays closed (since 1.3; nothing changes by it)",
+                r"and its port (8083) stays closed (since 1.3; no effect)",
             ],
         ),
     ],

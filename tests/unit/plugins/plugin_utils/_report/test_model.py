@@ -66,7 +66,7 @@ def test_a_refused_plan_tells_the_nodes_that_stopped_it_from_those_that_wait() -
     ]
     refused = plan(*(row(name) for name in "abcd"), verdict="refused", findings=findings)
     nodes = {node["name"]: (node["status"], node["reason"]) for node in build(RUN, refused, [])["nodes"]}
-    held = ("held", "The plan was refused, so nothing was done to it")
+    held = ("held", "The plan was refused, so the node was not changed")
     assert nodes == {"a": ("refused", "a is odd"), "b": ("refused", "b is odd"), "c": held, "d": held}
 
 
@@ -135,13 +135,13 @@ def test_every_status_is_good_waiting_or_bad() -> None:
 @pytest.mark.parametrize(
     ("the_plan", "nodes", "verdict"),
     [
-        (plan(), [], "There was no node: nothing was changed and nothing was proved."),
+        (plan(), [], "No node was selected: nothing was changed or verified."),
         (
             None,
             [{"name": "a"}],
             "No plan could be made, so nothing was changed.",
         ),
-        ("", [done()], "1 of 1 node upgraded, but no plan that allowed it is known."),
+        ("", [done()], "1 of 1 node upgraded, but the report has no valid plan."),
         (
             plan(row("a"), verdict="refused", verdict_reason="It is raining."),
             [],
@@ -152,11 +152,11 @@ def test_every_status_is_good_waiting_or_bad() -> None:
             [],
             "The plan was refused, so nothing was changed: No package.",
         ),
-        (plan(row("a"), verdict=None), [done()], "1 of 1 node upgraded, but no plan that allowed it is known."),
+        (plan(row("a"), verdict=None), [done()], "1 of 1 node upgraded, but the report has no valid plan."),
         (
             plan(row("a")),
             [done(), {"name": "b"}],
-            "1 of 2 nodes upgraded; b is in a state that is not known: It is not part of the plan.",
+            "1 of 2 nodes upgraded; b is in an unknown state: It is not part of the plan.",
         ),
     ],
 )
@@ -179,63 +179,63 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("rows", "nodes", "verdict"),
     [
-        ([row("a")], [done()], "a runs InfluxDB 1.4.3 and holds everything it held before."),
+        ([row("a")], [done()], "a runs InfluxDB 1.4.3 and passed data verification."),
         (
             [row("a"), row("b"), row("c")],
             [done("a"), done("b"), done("c")],
-            "3 of 3 nodes run InfluxDB 1.4.3 and hold everything they held before.",
+            "3 of 3 nodes run InfluxDB 1.4.3 and passed data verification.",
         ),
         (
             [row("a"), row("b", "nothing")],
             [done("a"), nothing("b")],
-            "1 of 2 nodes runs InfluxDB 1.4.3 and holds everything it held before; b ran it already and answers.",
+            "1 of 2 nodes runs InfluxDB 1.4.3 and passed data verification; b already ran it and responds.",
         ),
         (
             [row("a"), row("b", "nothing"), row("c", "nothing")],
             [done("a"), nothing("b"), nothing("c", fingerprint=SAME)],
-            "1 of 3 nodes runs InfluxDB 1.4.3 and holds everything it held before;"
-            " b and c ran it already: c holds everything it held before; b answers.",
+            "1 of 3 nodes runs InfluxDB 1.4.3 and passed data verification;"
+            " b and c already ran it: c passed data verification; b responds.",
         ),
         (
             [row("a"), row("b", "nothing", to="1.8.10")],
             [done("a"), nothing("b")],
-            "1 of 2 nodes runs InfluxDB 1.4.3 and holds everything it held before; b ran InfluxDB 1.8.10 already and answers.",
+            "1 of 2 nodes runs InfluxDB 1.4.3 and passed data verification; b already ran InfluxDB 1.8.10 and responds.",
         ),
-        ([row("a", "nothing")], [nothing()], "a ran InfluxDB 1.4.3 already and answers; nothing was changed."),
+        ([row("a", "nothing")], [nothing()], "a already ran InfluxDB 1.4.3 and responds; nothing was changed."),
         (
             [row("a", "nothing")],
             [nothing(fingerprint=SAME)],
-            "a ran InfluxDB 1.4.3 already and holds everything it held before; nothing was changed.",
+            "a already ran InfluxDB 1.4.3 and passed data verification; nothing was changed.",
         ),
         (
             [row("a"), row("b", "later")],
             [done("a")],
-            "1 of 2 nodes runs InfluxDB 1.4.3 and holds everything it held before. 1 node is left for later, as asked.",
+            "1 of 2 nodes runs InfluxDB 1.4.3 and passed data verification. 1 node is postponed.",
         ),
-        ([row("a", "later")], [], "Nothing was changed. 1 node is left for later, as asked."),
-        ([MOVES], [done("a")], "All data of a is in a cluster of InfluxDB 1.8.11."),
+        ([row("a", "later")], [], "Nothing was changed. 1 node is postponed."),
+        ([MOVES], [done("a")], "All data of a is in an InfluxDB cluster 1.8.11."),
         (
             [MOVES],
             [done("a", fingerprint=PARTLY)],
-            "a was migrated to a cluster of InfluxDB 1.8.11; the data was only partly compared, which was accepted.",
+            "a was migrated to an InfluxDB cluster 1.8.11; the data was only partly compared, which was accepted.",
         ),
-        ([{**MOVES, "state": "nothing"}], [nothing()], "The data of a has moved already; nothing was changed."),
+        ([{**MOVES, "state": "nothing"}], [nothing()], "The data of a was already migrated; nothing was changed."),
         ([MOVES, {**MOVES, "name": "b"}], [WAITS, {**WAITS, "name": "b"}], "a and b wait for you: Switch it on."),
         (
             [row("a"), row("b")],
             [done("a"), done("b", fingerprint=METADATA)],
-            "2 of 2 nodes run InfluxDB 1.4.3: a holds everything it held before;"
-            " on b the metadata is what it was before (points were not compared).",
+            "2 of 2 nodes run InfluxDB 1.4.3: a passed data verification;"
+            " on b the metadata is unchanged (points were not compared).",
         ),
         (
             [row("a"), row("b")],
             [done("a", fingerprint=METADATA), done("b", fingerprint=METADATA)],
-            "2 of 2 nodes run InfluxDB 1.4.3; the metadata is what it was before (points were not compared).",
+            "2 of 2 nodes run InfluxDB 1.4.3; the metadata is unchanged (points were not compared).",
         ),
         (
             [row("a")],
             [done("a", fingerprint=SERIES)],
-            "a runs InfluxDB 1.4.3; metadata and series are what they were before (points were not compared).",
+            "a runs InfluxDB 1.4.3; metadata and series are unchanged (points were not compared).",
         ),
         (
             [row("a")],
@@ -250,27 +250,27 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
         (
             [row("a"), row("b")],
             [done("a"), done("b", fingerprint=PARTLY)],
-            "2 of 2 nodes run InfluxDB 1.4.3: a holds everything it held before;"
+            "2 of 2 nodes run InfluxDB 1.4.3: a passed data verification;"
             " on b the data was only partly compared, which was accepted.",
         ),
         (
             [row(name) for name in "abcdefgh"],
             [*map(done, "abcd"), *(done(name, fingerprint={**SAME, "method": None}) for name in "efgh")],
-            "8 of 8 nodes run InfluxDB 1.4.3: 4 nodes hold everything they held before;"
-            " on 4 nodes the number of values is what it was before (the values themselves were not compared).",
+            "8 of 8 nodes run InfluxDB 1.4.3: 4 nodes passed data verification;"
+            " on 4 nodes the number of values is unchanged (the values themselves were not compared).",
         ),
         (
             [row("a"), row("b", to="3.3.3", path="couchdb")],
             [done("a"), done("b")],
-            "2 of 2 nodes run the release planned for them (InfluxDB 1.4.3 and Apache CouchDB 3.3.3)"
-            " and hold everything they held before.",
+            "2 of 2 nodes run the version planned for them (InfluxDB 1.4.3 and Apache CouchDB 3.3.3)"
+            " and passed data verification.",
         ),
         (
             [row(name, to=f"1.{name}") for name in "4567"],
             [*map(done, "4567")],
-            "4 of 4 nodes run the release planned for them (4 releases) and hold everything they held before.",
+            "4 of 4 nodes run the version planned for them (4 versions) and passed data verification.",
         ),
-        ([row("a", to="")], [done()], "a runs the release planned for it and holds everything it held before."),
+        ([row("a", to="")], [done()], "a runs the version planned for it and passed data verification."),
     ],
 )
 def test_a_good_verdict_claims_of_each_node_what_was_proved(rows: list[Any], nodes: list[Any], verdict: str) -> None:
@@ -293,68 +293,67 @@ def back(name: str = "a", **more: Any) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("rows", "nodes", "ok", "verdict"),
     [
-        ([undone("a")], [back()], True, "a is back on InfluxDB 1.3.9 and holds everything it held before."),
+        ([undone("a")], [back()], True, "a is back on InfluxDB 1.3.9 and passed data verification."),
         (
             [undone("a", to="1.4.3", one_way=True)],
             [back()],
             True,
-            "a runs InfluxDB 1.4.3 and holds everything it held before.",
+            "a runs InfluxDB 1.4.3 and passed data verification.",
         ),
         (
             [undone("a", to="1.4.3", one_way=True)],
             [{"name": "a", "outcome": {"status": "rollback_failed", "reason": "no room"}}],
             False,
-            "0 of 1 node taken back; a could not be recovered: no room.",
+            "0 of 1 node rolled back; a could not be recovered: no room.",
         ),
         (
             [undone("a"), undone("b"), undone("c", "nothing")],
             [back("a"), back("b"), nothing("c")],
             True,
-            "2 of 3 nodes are back on InfluxDB 1.3.9 and hold everything they held before; c had nothing to undo and answers.",
+            "2 of 3 nodes are back on InfluxDB 1.3.9 and passed data verification; c had nothing to undo and responds.",
         ),
         (
             [undone("a"), undone("b")],
             [back("a"), back("b", fingerprint=None)],
             False,
-            "1 of 2 nodes taken back and verified; b was rolled back to 1.3.9 and serves, but its data was not compared:"
+            "1 of 2 nodes rolled back and verified; b was rolled back to 1.3.9 and serves, but its data was not compared:"
             " A cluster's data is compared once all of its nodes run the same version.",
         ),
         (
             [undone(name, "nothing") for name in "abc"],
             [*map(nothing, "abc")],
             True,
-            "There was nothing to undo: a, b and c run InfluxDB 1.4.3 and answer.",
+            "There was nothing to undo: a, b and c run InfluxDB 1.4.3 and respond.",
         ),
         (
             [undone("a", "nothing")],
             [nothing(fingerprint=SAME)],
             True,
-            "There was nothing to undo: a runs InfluxDB 1.4.3 and holds everything it held before.",
+            "There was nothing to undo: a runs InfluxDB 1.4.3 and passed data verification.",
         ),
         (
             [undone("a", "nothing"), undone("b", "nothing", to="1.3.9")],
             [nothing("a"), nothing("b")],
             True,
-            "There was nothing to undo: a and b run the release planned for them (InfluxDB 1.4.3 and InfluxDB 1.3.9) and answer.",
+            "There was nothing to undo: a and b run the version planned for them (InfluxDB 1.4.3 and InfluxDB 1.3.9) and respond.",
         ),
         (
             [undone("a"), undone("b"), undone("c", "nothing"), undone("d", "refused")],
             [back("a"), {"name": "b", "outcome": {"status": "rollback_failed", "reason": "no package"}}, nothing("c")],
             False,
-            "1 of 4 nodes taken back, 1 had nothing to undo; b could not be taken back; d was refused.",
+            "1 of 4 nodes rolled back, 1 had nothing to undo; b could not be rolled back; d was refused.",
         ),
         (
             [undone("a", "nothing")],
             [{"name": "a", "outcome": {"status": "nothing"}}],
             False,
-            "0 of 1 node taken back; a is in a state that is not known:"
-            " Nothing had to be done, but that the node works was not verified.",
+            "0 of 1 node rolled back; a is in an unknown state: No change was needed, but the node was not verified.",
         ),
         (
             [undone("a")],
             [done(timeline=[{**ROLLED_BACK[1], "status": "failed", "detail": "it does not answer"}])],
             False,
-            "0 of 1 node taken back; a failed in the phase rollback: Its rollback did not succeed: it does not answer.",
+            "0 of 1 node rolled back; a failed in the rollback phase: Its rollback did not succeed: it does not answer.",
         ),
     ],
 )
@@ -388,7 +387,7 @@ def bad(name: str, status: str, **more: Any) -> dict[str, Any]:
                 bad("b", "failed", phase="backup", reason="the disk is full. What to do: make room."),
                 bad("c", "held"),
             ],
-            "1 of 3 nodes upgraded; b failed in the phase backup: the disk is full. c was held back.",
+            "1 of 3 nodes upgraded; b failed in the backup phase: the disk is full. c was held back.",
         ),
         (
             [bad("a", "unreachable"), bad("b", "rollback_failed"), bad("c", "held", reason="b stopped it")],
@@ -397,7 +396,7 @@ def bad(name: str, status: str, **more: Any) -> dict[str, Any]:
         ([bad("a", "held"), bad("b", "held"), bad("c", "held")], "0 of 3 nodes upgraded; a, b and c were held back."),
         (
             [bad("a", "refused"), done("b"), bad("c", "later")],
-            "1 of 3 nodes upgraded, 1 left for later, as asked; a was refused.",
+            "1 of 3 nodes upgraded, 1 postponed; a was refused.",
         ),
     ],
 )
@@ -412,7 +411,7 @@ def test_a_bad_verdict_names_the_nodes(nodes: list[Any], verdict: str) -> None:
         (
             [row("a", wave=1), row("b", wave=1), row("c", wave=2), row("d", "nothing"), row("e", "later")],
             "upgrade",
-            "3 of 5 nodes would be upgraded to InfluxDB 1.4.3 in 2 waves, d runs it already, 1 node is left for later, as asked.",
+            "3 of 5 nodes would be upgraded to InfluxDB 1.4.3 in 2 waves, d runs it already, 1 node is postponed.",
         ),
         ([row("a", "nothing"), row("b", "nothing")], "upgrade", "a and b run InfluxDB 1.4.3 already."),
         (
@@ -423,7 +422,7 @@ def test_a_bad_verdict_names_the_nodes(nodes: list[Any], verdict: str) -> None:
         (
             [undone("a", wave=1), undone("b", "nothing")],
             "rollback",
-            "1 of 2 nodes would go back to InfluxDB 1.3.9 in 1 wave, there is nothing to undo on b.",
+            "1 of 2 nodes would roll back to InfluxDB 1.3.9 in 1 wave, there is nothing to undo on b.",
         ),
     ],
 )
@@ -438,11 +437,11 @@ def test_the_verdict_of_a_plan(rows: list[Any], direction: str, verdict: str) ->
     [
         (
             [undone("a", wave=1), undone("b", "nothing"), undone("c", "refused"), undone("d", "refused")],
-            "1 of 4 nodes would go back to InfluxDB 1.3.9 in 1 wave, there is nothing to undo on b; c and d were refused.",
+            "1 of 4 nodes would roll back to InfluxDB 1.3.9 in 1 wave, there is nothing to undo on b; c and d were refused.",
         ),
         (
             [undone("a", wave=1), undone("b", "refused", reason="The disk is full.")],
-            "1 of 2 nodes would go back to InfluxDB 1.3.9 in 1 wave; b was refused: The disk is full.",
+            "1 of 2 nodes would roll back to InfluxDB 1.3.9 in 1 wave; b was refused: The disk is full.",
         ),
     ],
 )
@@ -491,7 +490,7 @@ def steps(report: dict[str, Any]) -> dict[str, str]:
         (bad("a", "failed", phase="backup"), "It was not changed"),
         (
             {**bad("a", "failed"), "timeline": FAILED_VERIFY},
-            "before anything else. To have the old release back: ansible-playbook dbfleet.upgrade.rollback -e fleet_hosts=a ",
+            "whether it serves. To roll back: ansible-playbook dbfleet.upgrade.rollback -e fleet_hosts=a ",
         ),
         (bad("a", "rolled_back"), "It serves 1.3.9 again"),
         (
@@ -502,9 +501,9 @@ def steps(report: dict[str, Any]) -> dict[str, str]:
             },
             "Kept on the node: the backup in /b (not verified) and the package of 1.3.9 in /p.deb.",
         ),
-        (bad("a", "rollback_failed"), "No backup of this run is known"),
-        (bad("a", "held"), "It was not touched: b (rolled back) stopped the cluster c."),
-        (bad("a", "later"), "Run the same playbook again to go on."),
+        (bad("a", "rollback_failed"), "This run recorded no backup"),
+        (bad("a", "held"), "It was not changed: b (rolled back) stopped the cluster c."),
+        (bad("a", "later"), "Run the same playbook again to continue."),
         (
             {
                 **bad("a", "refused"),
@@ -532,13 +531,13 @@ def test_what_to_do_next(facts: dict[str, Any], expected: str) -> None:
 def test_the_node_that_stopped_the_own_cluster_is_named_alone() -> None:
     the_plan = plan(row("a"), row("b"), row("x", cluster="other"))
     report = build(RUN, the_plan, [bad("a", "held"), bad("b", "failed"), bad("x", "rolled_back")])
-    assert steps(report)["a"].startswith("It was not touched: b (failed) stopped the cluster c. Settle")
+    assert steps(report)["a"].startswith("It was not changed: b (failed) stopped the cluster c. Fix")
 
 
 def test_a_node_made_ready_waits_for_the_others() -> None:
     the_plan = plan(row("a"), row("x", cluster="other"))
     report = build(RUN, the_plan, [{"name": "a", "timeline": STAGED}, bad("x", "refused")])
-    assert steps(report)["a"].startswith("It was not touched. Settle x (refused) first.")
+    assert steps(report)["a"].startswith("It was not changed. Fix x (refused) first.")
 
 
 def test_one_command_brings_all_lost_nodes_back_that_have_a_way_back() -> None:
@@ -551,7 +550,7 @@ def test_one_command_brings_all_lost_nodes_back_that_have_a_way_back() -> None:
 
 def test_what_to_do_next_when_data_moves() -> None:
     [moved] = build(RUN, plan(MOVES), [done("a")])["next"]
-    assert moved["steps"] == ["Nothing. The old side still has its data, until you remove it."]
+    assert moved["steps"] == ["Nothing. The source keeps its data until you remove it."]
     [waiting] = build(RUN, plan(MOVES), [WAITS])["next"]
     assert (waiting["nodes"], waiting["steps"][0]) == (["a"], "Switch it on.")
 
@@ -560,9 +559,9 @@ def test_what_to_do_next_when_data_moves() -> None:
     ("facts", "expected", "without"),
     [
         (bad("a", "unreachable"), "Run the same playbook again", "dbfleet.upgrade.recover"),
-        (bad("a", "rollback_failed"), "The copies that the upgrade kept are below backup", "No backup of this run"),
-        ({**bad("a", "failed"), "timeline": FAILED_VERIFY}, "Find out what it runs", "It was not rolled back"),
-        (back(), "Nothing. The copies stay on the nodes", "Keep the backups"),
+        (bad("a", "rollback_failed"), "holds the backup in backup", "recorded no backup"),
+        ({**bad("a", "failed"), "timeline": FAILED_VERIFY}, "Check first which version", "It was not rolled back"),
+        (back(), "Nothing. The backups stay on the nodes", "Keep the backups"),
     ],
 )
 def test_what_to_do_next_on_a_way_back(facts: dict[str, Any], expected: str, without: str) -> None:

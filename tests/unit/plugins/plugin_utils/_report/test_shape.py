@@ -35,7 +35,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import sha
         (
             shape.setting,
             {"key": "[admin] enabled", "value": True, "release": "1.3", "reason": "it is gone", "default": True},
-            "[admin] enabled = true: it is gone (since 1.3; nothing changes by it)",
+            "[admin] enabled = true: it is gone (since 1.3; no effect)",
         ),
         (
             shape.setting,

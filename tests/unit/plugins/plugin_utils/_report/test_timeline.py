@@ -59,7 +59,7 @@ def test_what_cannot_be_seen_is_said() -> None:
     assert drawing.get("role") == "img"
     labels = str(drawing.get("aria-labelledby")).split()
     assert [element.get("id") for element in drawing if element.tag in ("title", "desc")] == labels
-    assert "a: not known, down for 0.25 s" in str(drawing.findtext("desc"))
+    assert "a: unknown, down for 0.25 s" in str(drawing.findtext("desc"))
     assert "upgrade: 10 s, failed – <no>" in [title.text for title in drawing.iter("title")]
 
 

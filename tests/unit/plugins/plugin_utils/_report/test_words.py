@@ -67,7 +67,7 @@ def test_names(found: list[str], said: str) -> None:
     ("names", "label"),
     [
         (["influxdb"], "InfluxDB"),
-        (["influxdb_to_enterprise"], "a cluster of InfluxDB"),
+        (["influxdb_to_enterprise"], "an InfluxDB cluster"),
         (["influxdb-enterprise"], "InfluxDB Enterprise"),
         (["auto", "couchdb"], "Apache CouchDB"),
         (["cloudant_db"], "Cloudant Local"),
@@ -121,7 +121,7 @@ def planned(state: str, to: str | None, package: dict[str, object] | None = None
         ([planned("upgrade", "1.4.3"), planned("later", "1.8.10")], "InfluxDB 1.4.3 and InfluxDB 1.8.10"),
         ([planned("upgrade", "1.3.9"), planned("nothing", "1.4.3")], "InfluxDB 1.3.9"),
         ([planned("nothing", "1.4.3")], "InfluxDB 1.4.3"),
-        ([planned("upgrade", f"1.{number}") for number in range(4)], "4 releases"),
+        ([planned("upgrade", f"1.{number}") for number in range(4)], "4 versions"),
     ],
 )
 def test_the_releases_that_a_plan_leads_to(nodes: list[dict[str, object]], said: str) -> None:
@@ -153,7 +153,7 @@ def test_each_package_is_told_once_with_its_nodes() -> None:
         ("cloudant_db", "couchdb", "Apache CouchDB 3.4.3"),
         ("cloudant_lb", "haproxy", "HAProxy 3.4.3"),
         ("cloudant_db", "cloudant", "Cloudant Local 3.4.3"),
-        ("influxdb_to_enterprise", "influxdb", "a cluster of InfluxDB 3.4.3"),
+        ("influxdb_to_enterprise", "influxdb", "an InfluxDB cluster 3.4.3"),
     ],
 )
 def test_a_role_that_serves_two_products_does_not_name_a_release(path: str, product: str, said: str) -> None:

@@ -1,0 +1,156 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks that need the whole fleet or a resolved path."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+    Finding,
+    Node,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import untested
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+# The planner's own blockers, and those that appear after planning: always valid in fleet_accept.
+_OWN_BLOCKERS = (
+    "node-unreachable",
+    "one-way",
+    "peer-unhealthy",
+    ACCEPT_PARTIAL,
+    "security-changed",
+    "values-different",
+    "values-extra",
+    "values-unsent",
+    "version-untested",
+)
+_PACKAGE_MANAGERS = ("dpkg", "rpm", "archive")
+# How uname and rpm name what dpkg names otherwise.
+_ARCHITECTURES = {
+    "noarch": "all",
+    "x86_64": "amd64",
+    "aarch64": "arm64",
+    "i386": "i386",
+    "i686": "i386",
+    "armv7l": "armhf",
+}
+
+
+def check_names(nodes: Iterable[Node]) -> None:
+    """Reject duplicate node names."""
+    seen: set[str] = set()
+    for node in nodes:
+        if node.name in seen:
+            raise FleetError(f"The node {node.name} is given twice", "each node once", "Remove the duplicate")
+        seen.add(node.name)
+
+
+def flag_duplicate_machines(nodes: Sequence[Node]) -> list[Node]:
+    """Find a machine that has two names: it would be changed twice at the same time, as its lock is that of this run."""
+    machines: dict[str, list[str]] = {}
+    for node in nodes:
+        machines.setdefault(node.machine or node.name, []).append(node.name)
+    return [_with_other_names(node, machines[node.machine or node.name]) for node in nodes]
+
+
+def _with_other_names(node: Node, found: Sequence[str]) -> Node:
+    others = [name for name in found if name != node.name]
+    if not others:
+        return node
+    finding = Finding(
+        node.name,
+        "machine-twice",
+        "error",
+        f"It is the same machine as {names(others)}",
+        "Leave one name in the inventory, or choose one with fleet_hosts; another product of the machine has a run of its own",
+    )
+    return replace(node, findings=(finding, *node.findings))
+
+
+def path_findings(node: Node, path: Path) -> Iterable[Finding]:
+    """Yield the blockers of an untested version or a one-way path."""
+    if newer := untested(node.product, node.version, node.target_version):
+        yield Finding(
+            node.name,
+            "version-untested",
+            "blocker",
+            f"This collection predates {node.product} {' and '.join(newer)} and has no checks for its changes",
+            "Update the collection, or read the release notes and add version-untested to fleet_accept",
+        )
+    if path.one_way:
+        yield Finding(
+            node.name,
+            "one-way",
+            "blocker",
+            f"Rollback is impossible: {path.one_way}",
+            "If that is acceptable, add one-way to fleet_accept",
+        )
+
+
+def node_findings(node: Node, path: Path) -> Iterable[Finding]:
+    """Yield the errors of an unsupported package manager or too little disk space."""
+    if path.packages and node.package_manager not in _PACKAGE_MANAGERS:
+        yield Finding(
+            node.name,
+            "package-manager",
+            "error",
+            f"The node's package manager is {node.package_manager or 'unknown'}, and neither dpkg nor rpm",
+            "Exclude the node with --limit",
+        )
+    if node.disk_needed > node.disk_free:
+        yield Finding(
+            node.name,
+            "disk-space",
+            "error",
+            f"The backup and the staged package need {node.disk_needed:,} bytes, and {node.disk_free:,} are free in the state directory",
+            "Free disk space, or set fleet_state_dir to a directory on a larger file system",
+        )
+
+
+def package_findings(node: Node, path: Path) -> Iterable[Finding]:
+    """Yield the errors of a package with the wrong product, version or architecture."""
+    package = node.package
+    if package is None:
+        return
+    if package.name and path.packages and package.name not in path.packages:
+        expected = " or ".join(path.packages)
+        yield _package_error(node, "package-product", f"The package is {package.name}, not {expected}")
+    if package.version and not same(package.version, node.target_version):
+        message = f"The package holds version {package.version}, and the target is {node.target_version}"
+        yield _package_error(node, "package-version", message)
+    if package.arch and node.arch and _dpkg_arch(package.arch) not in ("all", _dpkg_arch(node.arch)):
+        message = f"The package is made for {package.arch}, and the node is {node.arch}"
+        yield _package_error(node, "package-arch", message)
+
+
+def _package_error(node: Node, name: str, message: str) -> Finding:
+    return Finding(node.name, name, "error", message, "Set fleet_package to the correct package")
+
+
+def _dpkg_arch(name: str) -> str:
+    return _ARCHITECTURES.get(name, name)
+
+
+def unknown_accepts(found: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:
+    """Warn about ids in fleet_accept that match no finding."""
+    known = {finding.id for finding in findings}.union(_OWN_BLOCKERS)
+    accepted = dict.fromkeys(name for node in found for name in node.accept)
+    return [
+        Finding(
+            "",
+            "accept-unknown",
+            "warning",
+            f"fleet_accept names {name}, but no finding has this id",
+            "Check the spelling, or take it out of fleet_accept",
+        )
+        for name in accepted
+        if name not in known
+    ]

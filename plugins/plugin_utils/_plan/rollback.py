@@ -1,0 +1,94 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Plans rollbacks and recoveries."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.entries import plan_entry, refuse
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+    NOTHING,
+    REFUSED,
+    ROLLBACK,
+    UPGRADE,
+    Change,
+    Finding,
+    Node,
+    Options,
+    PlannedNode,
+    PlannedStep,
+)
+
+
+def plan_rollback(node: Node, options: Options) -> PlannedNode:
+    """Plan the way back of a node. What speaks against it keeps only the node itself from it: others may need it badly."""
+    change = node.unfinished or (node.last if options.direction == ROLLBACK else None)
+    stops = [finding for finding in node.findings if finding.stops]
+    if stops:
+        planned = plan_entry(node, options, REFUSED, stops[0].message)
+    elif change:
+        planned = plan_entry(node, options, UPGRADE)
+    else:
+        planned = plan_entry(node, options, NOTHING, "There is no change to roll back")
+    return _with_change(planned, change) if change else planned
+
+
+def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
+    """Leave a node where it runs what others of its cluster go back to, as after an upgrade that did not get to all of them."""
+    reached = _rollback_targets(planned)
+    reason = "It already runs its cluster's rollback target"
+    return [
+        plan_entry(node, options, NOTHING, reason)
+        if plan.state == UPGRADE and not node.unfinished and (node.cluster, number(node.version)) in reached
+        else plan
+        for plan, node in zip(planned, nodes, strict=True)
+    ]
+
+
+def _rollback_targets(planned: Sequence[PlannedNode]) -> set[tuple[str, str]]:
+    return {(node.cluster, number(node.to_version)) for node in planned if node.state == UPGRADE}
+
+
+def refuse_without_backup(
+    planned: Sequence[PlannedNode], nodes: Sequence[Node]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse the nodes that would roll back if the cleanup playbook had not removed their backup."""
+    reached = _rollback_targets(planned)
+    found = [
+        Finding(
+            node.name,
+            "rollback-removed",
+            "error",
+            f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
+            "Stay on this version, or restore the node from your own backup",
+        )
+        for plan, node in zip(planned, nodes, strict=True)
+        if plan.state == NOTHING and node.rollback_removed and (node.cluster, number(node.version)) not in reached
+    ]
+    return refuse(planned, found), found
+
+
+def _with_change(planned: PlannedNode, change: Change) -> PlannedNode:
+    if change.one_way:
+        return replace(
+            planned,
+            from_version=change.source,
+            to_version=change.target,
+            path=planned.role,
+            backup_id=change.id,
+            one_way=True,
+            steps=(PlannedStep("finish the change", False), PlannedStep("compare the data", True)),
+        )
+    return replace(
+        planned,
+        from_version=change.target,
+        to_version=change.source,
+        path=planned.role,
+        backup_id=change.id,
+        steps=(PlannedStep("restore and start the old version", True), PlannedStep("compare the data", True)),
+    )
