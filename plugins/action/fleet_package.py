@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of fleet_package, which is documented in plugins/modules/fleet_package.py."""
+"""Implements fleet_package, which is documented in plugins/modules/fleet_package.py."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import Fetched, file_name, get, obtain
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import plain
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 # Every run reads its packages first, and ansible-playbook imports an action before it forks the process that runs it.
@@ -63,7 +63,7 @@ _PACKAGE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9+._-]*")
 
 
 class ActionModule(ActionBase):
-    """Read a package on the controller; no host is connected to."""
+    """Read a package on the controller, without connecting to a host."""
 
     _requires_connection = False
 
@@ -73,23 +73,23 @@ class ActionModule(ActionBase):
         try:
             self._task.args["package"] = package_source(self._task.args.get("package"))
             arguments = self.validate_argument_spec(argument_spec=ARGUMENTS)[1]
-            return {**result, **_describe(plain(arguments), task_vars.get("playbook_dir", ""))}
+            return {**result, **_describe(to_builtin(arguments), task_vars.get("playbook_dir", ""))}
         except FleetError as error:
             return {**result, "failed": True, "msg": str(error), **error.facts}
 
 
 def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
     """Return the task's result."""
-    wanted = arguments["package"]
-    if wanted["repository"]:
-        name = _package_name(wanted["repository"])
+    spec = arguments["package"]
+    if spec["repository"]:
+        name = _package_name(spec["repository"])
         _expect("name", name, arguments["expect_name"], name == arguments["expect_name"])
         return {"changed": False, "source": "repository", "name": name}
-    source = "url" if wanted["url"] else "file"
-    found = _obtain(wanted, os.path.abspath(arguments["cache_dir"]), playbook_dir)
+    source = "url" if spec["url"] else "file"
+    found = _obtain(spec, os.path.abspath(arguments["cache_dir"]), playbook_dir)
     package = read_package(found.path, os.path.abspath(arguments["cache_dir"]))
     _check(package, arguments["expect_name"], arguments["expect_version"])
-    verified = bool(wanted["checksum"] or wanted["sha256"])
+    verified = bool(spec["checksum"] or spec["sha256"])
     return {"changed": found.downloaded, "source": source, "checksum_verified": verified, **_facts(package)}
 
 
@@ -103,20 +103,20 @@ def _package_name(name: str) -> str:
     return name
 
 
-def _obtain(wanted: dict[str, Any], cache_dir: str, playbook_dir: str) -> Fetched:
+def _obtain(spec: dict[str, Any], cache_dir: str, playbook_dir: str) -> Fetched:
     """Locate or download the package, and verify its checksum if there is one."""
-    url, text = wanted["url"], wanted["checksum"] or wanted["sha256"]
-    verify = wanted["validate_certs"] and (find_file(wanted["ca_path"], playbook_dir) if wanted["ca_path"] else True)
+    url, text = spec["url"], spec["checksum"] or spec["sha256"]
+    verify = spec["validate_certs"] and (find_file(spec["ca_path"], playbook_dir) if spec["ca_path"] else True)
 
     def read_url(address: str) -> bytes:
         return b"".join(get(address, verify, _limits.METADATA))
 
-    name = file_name(url) if url else os.path.basename(wanted["file"] or "")
+    name = file_name(url) if url else os.path.basename(spec["file"] or "")
     checksum = parse_checksum(text, name, read_url) if text else None
     if url:
         fetch = partial(get, verify=verify, limit=_limits.PACKAGE, require_tls=not checksum)
         return obtain(url, checksum, cache_dir, fetch)
-    path = find_file(wanted["file"] or "", playbook_dir)
+    path = find_file(spec["file"] or "", playbook_dir)
     if checksum:
         checksum.verify(path, digest_of(path, checksum.algorithm))
     return Fetched(path, downloaded=False)
@@ -127,8 +127,8 @@ def _check(package: Package, name: str | None, version: str | None) -> None:
     _expect("version", package.version, version, same(package.package_version, version or ""))
 
 
-def _expect(what: str, found: str, expected: str | None, fits: bool) -> None:
-    if expected and not fits:
+def _expect(what: str, found: str, expected: str | None, matches: bool) -> None:
+    if expected and not matches:
         raise FleetError(f"The package's {what} is {found}", expected, "Correct fleet_package or fleet_target_version")
 
 

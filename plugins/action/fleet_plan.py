@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of fleet_plan, which is documented in plugins/modules/fleet_plan.py."""
+"""Implements fleet_plan, which is documented in plugins/modules/fleet_plan.py."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     read_plan,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import unpack
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import plain
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 
 ARGUMENTS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},
@@ -55,29 +55,29 @@ display = Display()
 
 
 class ActionModule(ActionBase):
-    """Plan the run on the controller; no host is connected to."""
+    """Plan the run on the controller, without connecting to a host."""
 
     _requires_connection = False
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Answer the task."""
+        """Run the task."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         arguments = self.validate_argument_spec(argument_spec=ARGUMENTS)[1]
         try:
-            return {**result, **_planned(plain(arguments), self._task.check_mode)}
+            return {**result, **_run(to_builtin(arguments), self._task.check_mode)}
         except FleetError as error:
             return {**result, "failed": True, "msg": str(error), **error.facts}
 
 
-def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Make the plan, show it, keep it, and return what the task returns."""
+def _run(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
+    """Build, print and save the plan, and return the task's result."""
     plan = make_plan(arguments["nodes"], arguments["options"])
     saved, dest = arguments["saved"], arguments["dest"]
     if saved:
         saved = find_file(saved)
-        plan = _held_to(_load(saved), plan)
+        plan = _require_match(_load(saved), plan)
     if arguments["artifact"] is not None:
-        plan = _held_to(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
+        plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
     display.display(table(plan, with_reason=plan.verdict != REFUSED))  # the summary explains a refusal
     if dest and not check_mode and not _same_file(saved, dest):
         _save(plan, dest)
@@ -90,9 +90,9 @@ def _planned(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     }
 
 
-def _held_to(saved: Plan, plan: Plan) -> Plan:
-    """Refuse the plan if it is not the one that was saved."""
-    differences = matches(saved, plan)
+def _require_match(saved: Plan, plan: Plan) -> Plan:
+    """Refuse the plan if it differs from the saved one."""
+    differences = plan_differences(saved, plan)
     if not differences:
         return plan
     reason = f"The saved plan no longer matches the fleet: {'; '.join(differences)}."
@@ -111,15 +111,15 @@ def _load(path: str) -> Plan:
 
 
 def _same_file(saved: str | None, dest: str) -> bool:
-    """A saved plan is never overwritten by the run that follows it: it is what was agreed on."""
+    """An approved plan must not be overwritten by the run that applies it."""
     return bool(saved) and os.path.realpath(str(saved)) == os.path.realpath(dest)
 
 
 def _save(plan: Plan, path: str) -> None:
-    folder = os.path.dirname(os.path.abspath(path))
+    directory = os.path.dirname(os.path.abspath(path))
     try:
-        os.makedirs(folder, exist_ok=True)
-        handle, partial = tempfile.mkstemp(prefix=".plan-", dir=folder)
+        os.makedirs(directory, exist_ok=True)
+        handle, partial = tempfile.mkstemp(prefix=".plan-", dir=directory)
         with os.fdopen(handle, "w", encoding="utf-8") as file:
             json.dump(plan.to_dict(), file, indent=2)
             file.write("\n")
@@ -128,5 +128,5 @@ def _save(plan: Plan, path: str) -> None:
         raise FleetError(
             f"The plan cannot be written to {path}: {error.strerror or error}",
             "a writable directory on the controller",
-            "Name another folder with fleet_report_dir",
+            "Set fleet_report_dir to another directory",
         ) from error

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of fleet_report, which is documented in plugins/modules/fleet_report.py."""
+"""Implements fleet_report, which is documented in plugins/modules/fleet_report.py."""
 
 from __future__ import annotations
 
@@ -15,12 +15,14 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact, unpack
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.origin import completed
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts, plain
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.run_info import with_defaults
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.summary import summary
 
 ARGUMENTS: dict[str, Any] = {
@@ -42,52 +44,52 @@ COLLECTION = Path(__file__).resolve().parents[2]
 
 
 class ActionModule(ActionBase):
-    """Write the report of a run on the controller; no host is connected to."""
+    """Write the report of a run on the controller, without connecting to a host."""
 
     _requires_connection = False
 
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Answer the task."""
+        """Run the task."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validation, arguments = self.validate_argument_spec(argument_spec=ARGUMENTS, **RULES)
         try:
-            return {**result, **_reported(plain(arguments), self._task.check_mode)}
+            return {**result, **_run(to_builtin(arguments), self._task.check_mode)}
         except FleetError as error:
             return {**result, "failed": True, "msg": str(error), **error.facts}
 
 
-def _reported(arguments: Facts, check_mode: bool) -> Facts:
-    """Write the report, show its summary, and return what the task returns."""
+def _run(arguments: Facts, check_mode: bool) -> Facts:
+    """Write the report, print its summary, and return the task's result."""
     source = Path(arguments["source"]).absolute() if arguments["source"] else None
-    folder = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
-    report = load(files.read(source), str(source)) if source else _of_run(arguments)
+    directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
+    report = load(files.read(source), str(source)) if source else _build(arguments)
     texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
     if not check_mode:
-        files.write(folder, texts)
+        files.write(directory, texts)
     if not arguments["quiet"]:
-        Display().display(summary(report, None if check_mode else str(folder / files.HTML), bool(arguments["plan"])))
+        Display().display(summary(report, None if check_mode else str(directory / files.HTML), bool(arguments["plan"])))
     return {
-        "changed": False,  # a report tells of the fleet and is no part of it
+        "changed": False,  # no node changes
         "quiet": arguments["quiet"],
         "ok": report["ok"],
         "verdict": report["verdict"],
         "artifact": artifact(report, arguments["plan"]),
-        "report": str(source or folder / files.JSON),
-        "html": str(folder / files.HTML),
-        "markdown": str(folder / files.MARKDOWN),
-        "junit": str(folder / files.JUNIT),
+        "report": str(source or directory / files.JSON),
+        "html": str(directory / files.HTML),
+        "markdown": str(directory / files.MARKDOWN),
+        "junit": str(directory / files.JUNIT),
     }
 
 
-def _of_run(arguments: Facts) -> Facts:
+def _build(arguments: Facts) -> Report:
     """Return the report of this run, or the merged report of earlier jobs."""
     if arguments["merge"]:
         return merge([report for source in arguments["merge"] for report in _load_all(source)])
     run = arguments["run"] if isinstance(arguments["run"], dict) else {}
-    return build(completed(run, time.time(), COLLECTION), arguments["plan"], arguments["nodes"])
+    return build(with_defaults(run, time.time(), COLLECTION), arguments["plan"], arguments["nodes"])
 
 
-def _load_all(source: Any) -> list[Facts]:
+def _load_all(source: Any) -> list[Report]:
     """Return the reports of a job artifact, a file, a report directory or a glob pattern."""
     if not isinstance(source, str):
         return [load(unpack(source, "report"), "A job artifact")]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's side of fleet_status, which is documented in plugins/modules/fleet_status.py."""
+"""Implements fleet_status, which is documented in plugins/modules/fleet_status.py."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import plain, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.hops import select_hops
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.table import table
 
@@ -32,7 +32,7 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
         """Run the task."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        arguments = plain(self.validate_argument_spec(argument_spec=ARGUMENTS)[1])
+        arguments = to_builtin(self.validate_argument_spec(argument_spec=ARGUMENTS)[1])
         nodes = without_secrets(arguments["nodes"])
         status = {"format": 1, "nodes": nodes}
         self._display.display(table(nodes))

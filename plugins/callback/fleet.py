@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shows of this collection's playbooks what people want to know, and all others as Ansible does."""
+"""Compact output for this collection's playbooks, and default output for all others."""
 
 from __future__ import annotations
 
@@ -11,12 +11,11 @@ name: fleet
 type: stdout
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Show an upgrade in the lines that matter
+short_description: Compact output for upgrades
 description:
-  - Shows findings, plan, phases, verdict and failures of this collection's playbooks, and leaves out the tasks of which they consist.
-  - On a terminal, each node that is at work has a line at the bottom, with its phase, what it waits for, and since when. Elsewhere, as in
-    a pipeline's log, each event is one line.
-  - Plays and tasks of your own, and runs with C(-v), are shown as P(ansible.builtin.default#callback) does.
+  - Shows the findings, plan, phases and verdict of this collection's playbooks instead of their tasks. Each error is printed once.
+  - On a terminal, each active node has a status line with its phase, task and elapsed time. In a log, each event is one line.
+  - Your own plays and tasks, and runs with C(-v), get the output of P(ansible.builtin.default#callback).
 requirements:
   - Set as C(ANSIBLE_STDOUT_CALLBACK=dbfleet.upgrade.fleet), or as C(stdout_callback) in C(ansible.cfg).
 extends_documentation_fragment:
@@ -38,7 +37,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._screen import Scr
 
 COLLECTION = Path(__file__).resolve().parents[2]
 PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")
-"""What the actions say that follow work on a node."""
+"""The progress lines of long-running actions."""
 
 DETAILS = ("stderr", "module_stderr")
 
@@ -59,7 +58,7 @@ class CallbackModule(Default):
         self._process = os.getpid()
 
     def _is_ours(self, part: Any) -> bool:
-        """Say whether a play or a task is one of this collection, and to be progress in short."""
+        """Return whether a play or task belongs to this collection and gets compact output."""
         path = str(part.get_path() or "").rpartition(":")[0]
         return not self._display.verbosity and COLLECTION in Path(os.path.realpath(path)).parents
 
@@ -83,15 +82,15 @@ class CallbackModule(Default):
             self._screen.start()
 
     def _display_above(self, msg: Any, *args: Any, **options: Any) -> None:
-        """Print what others display above the lines; progress of a node goes into its line.
+        """Print a message above the status lines, or show it in a node's line if it is progress.
 
-        A worker process has this method too. What it displays goes to the main process, which comes here again.
+        Workers inherit this method. They forward their messages to the main process, which calls it again.
         """
         progress = PROGRESS.match(str(msg))
         if self._screen is None or os.getpid() != self._process:
             self._print(msg, *args, **options)
         elif progress:
-            self._screen.tell(progress[1], progress[2])
+            self._screen.update(progress[1], progress[2])
         else:
             with self._screen.above():
                 self._print(msg, *args, **options)
@@ -100,10 +99,10 @@ class CallbackModule(Default):
         if not self._is_ours(task):
             super().v2_runner_on_start(host, task)
         elif self._screen:
-            self._screen.tell(host.name, task.name)
+            self._screen.update(host.name, task.name)
 
     def _track_phase(self, result: Any) -> None:
-        """Note the phase that a node is in, as node_journal returns it."""
+        """Update a node's status line from a node_journal result."""
         timeline = (result._result.get("ansible_facts") or {}).get("fleet_timeline")
         if self._screen and timeline:
             if timeline[-1]["ended"] is None:
@@ -111,7 +110,7 @@ class CallbackModule(Default):
             else:
                 self._screen.leave(result._host.name)
 
-    # What is progress of our tasks
+    # Task output
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self._is_ours(play):
@@ -123,7 +122,7 @@ class CallbackModule(Default):
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         if self._is_ours(task):
-            self._last_task_name = task.get_name().strip()  # a difference that --diff shows is progress with it
+            self._last_task_name = task.get_name().strip()  # the heading of --diff output
         else:
             super().v2_playbook_on_task_start(task, is_conditional)
 
@@ -203,7 +202,7 @@ class CallbackModule(Default):
             super().v2_runner_retry(result)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
-        """Where only this collection's plays ran, the report's verdict was the last word."""
+        """Print the recap only with -v, or if the user's own plays ran."""
         if self._screen:
             self._screen.end()
         for result in self._rescued if self._report_pending else ():  # the run ended before its summary

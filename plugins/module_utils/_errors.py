@@ -26,10 +26,9 @@ SHORT_SECRET = 8
 
 
 class FleetError(Exception):
-    """An error for the user: what was found, what was expected, what to do.
+    """An error for the user: the problem, the expectation and the remedy.
 
-    found, expected and remedy are sentences without a final full stop; facts are returned by the module beside the message
-    (for example reason='credentials'), so that a caller can decide without reading prose.
+    The module returns facts, such as reason='credentials', beside the message, so that callers need not parse it.
     """
 
     def __init__(self, found, expected=None, remedy=None, **facts):
@@ -67,7 +66,7 @@ def name_list(names, most=10):
 
 def run(module, action):
     # type: (Any, Callable[[], Dict[str, Any]]) -> None
-    """End the module with what action() returns; a FleetError becomes a failure that a person can act on."""
+    """Exit the module with the result of action(), or fail it with the message of a FleetError."""
     try:
         result, end = action(), module.exit_json
     except FleetError as error:

@@ -58,10 +58,10 @@ options:
     type: path
     default: ~/.cache/dbfleet
   expect_name:
-    description: The name the package must have. Not given, or empty, means any.
+    description: The required package name. By default, any is accepted.
     type: str
   expect_version:
-    description: The version the package must have. Not given, or empty, means any.
+    description: The required version. By default, any is accepted.
     type: str
 requirements:
   - requests on the controller, with O(package.url)
@@ -76,8 +76,7 @@ attributes:
   check_mode:
     support: partial
     description:
-      - O(cache_dir) is written to as always, as the plan cannot be shown without the package.
-      - Nothing else changes.
+      - Still writes to O(cache_dir), because the plan needs the package.
   diff_mode:
     support: none
     description: There is no diff to show.
@@ -153,22 +152,22 @@ version:
   type: str
   sample: 1.4.3
 package_version:
-  description: The version of the package, with what the packager adds.
+  description: The full package version, including its revision.
   returned: for a file or URL
   type: str
   sample: 1.4.3-1
 arch:
-  description: The architecture it is made for, as the package names it.
+  description: The architecture, as the package names it.
   returned: for a file or URL
   type: str
   sample: amd64
 manager:
-  description: The package manager it is made for, or V(installer) where it installs itself.
+  description: The package manager, or V(installer) for a self-installing file.
   returned: for a file or URL
   type: str
   sample: dpkg
 system:
-  description: The system that an installer is made for, as its name says; empty for a package.
+  description: The platform in an installer's file name; empty for a package.
   returned: for a file or URL
   type: str
   sample: el6

@@ -14,65 +14,58 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Says for every node of a fleet which upgrade path it takes, in which wave, and which nodes have to be done before it, and gives
-    one verdict about the whole run.
-  - Runs on the controller and looks at no host. The same nodes and options always give the same plan.
-  - A refused plan is an answer, not a failure of the task, so that it can be reported. The task fails where its input makes no
-    sense, or where the saved plan cannot be read.
-  - Shows the plan as a table.
+  - Assigns each node an upgrade path and a wave, decides whether the run may proceed, and prints the plan.
+  - Contacts no host. The same input always produces the same plan.
+  - A refused plan does not fail the task, so that it can be reported. Invalid input or an unreadable saved plan does.
 options:
   nodes:
     description:
-      - The nodes in the inventory's order, as they were detected. Keys that are not listed here are ignored.
+      - The detected nodes, in inventory order. Unlisted keys are ignored.
       - C(name) (string, required) is the host.
-      - C(machine) (string) is the same for two names of one running machine, and for no two machines. Such nodes are refused.
-      - C(cluster) (string) is its cluster, by default the node itself. Two nodes of a cluster are never in the same wave.
+      - C(machine) (string) identifies the machine. Nodes that share one are refused.
+      - C(cluster) (string) defaults to the node's name. Nodes of a cluster share a wave only if their path requires it.
       - C(rank) (integer, default 0) orders the nodes of a cluster, lower first.
-      - C(product) (string) is one of C(influxdb), C(influxdb_enterprise), C(cloudant) and C(couchdb).
-      - C(version) (string) is the release that runs, for example C(1.3.9), and C(target_version) (string) the one it is to have.
-      - C(package) is a dictionary with C(name), C(version), C(arch), C(sha256) and C(size) in bytes, as
-        M(dbfleet.upgrade.fleet_package) returns it, of the package to install. Without it, nothing is compared with it.
+      - C(product) is C(influxdb), C(influxdb_enterprise), C(influxdb_cluster), C(cloudant), C(couchdb) or C(haproxy).
+      - C(version) and C(target_version) (strings) are the installed and the requested version.
+      - C(package) is the result of M(dbfleet.upgrade.fleet_package). Without it, the package checks are skipped.
       - C(accept) (list of strings) names the blockers that do not stop the run. Errors cannot be accepted.
-      - C(role) (string) is the role that takes the node, where detection knows better than the version; by default the path decides.
-      - C(arch) and C(package_manager) (strings) are compared with the package. The latter is C(dpkg) or C(rpm).
+      - C(role) (string) selects the role. By default, the path determines it.
+      - C(arch) (string) must match the package. C(package_manager) is C(dpkg), C(rpm) or C(archive).
       - C(disk) is a dictionary with C(state_dir_free) and C(needed), in bytes.
       - C(snapshot_bytes) is the disk space that a snapshot of the node's data may pin. The plan's node repeats it.
       - C(rollback_removed) says that the backup of the last upgrade was removed. A rollback then gets the error C(rollback-removed).
       - C(findings) is a list of dictionaries with C(id), C(severity) (C(error), C(blocker), C(warning) or C(info)), C(message)
         and C(remedy).
-      - C(unfinished) and C(last) are the changes of the node that can be undone, the one that did not end and the last one that did,
-        each a dictionary with C(id), C(source) and C(target). They matter only where O(options.direction) is not V(upgrade).
-        With C(one_way) (boolean, false if missing), nothing leads back any more, and the change is finished instead.
+      - C(unfinished) and C(last) are the interrupted and the last finished change, for a recovery or rollback. Each has C(id), C(source)
+        and C(target). A change with C(one_way=true) is finished instead of undone.
       - C(path) (string) selects a path by id if the role has several for the same versions.
-      - C(moved) (boolean, false if missing) says that its data has moved into another cluster already, so that nothing is left to be done.
+      - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list
     elements: dict
     required: true
   options:
-    description: What the user wants.
+    description: The settings of the run.
     type: dict
     required: true
     suboptions:
       direction:
         description:
-          - V(upgrade) takes each node to its target.
-          - V(recover) rolls a node back from a change that did not end, V(rollback) from the last one that did as well.
-            In both, a blocker on one node does not stop the others.
+          - V(upgrade) upgrades each node to its target.
+          - V(recover) undoes an interrupted change. V(rollback) also undoes a finished one. In both, a blocker stops only its own node.
         type: str
         choices: [upgrade, recover, rollback]
         default: upgrade
       path:
-        description: The role, or the path, that every node has to take. Not given, or empty, means that each node takes its own.
+        description: The role or path that every node must use. By default, it is selected for each node.
         type: str
       canary:
         description:
-          - So many nodes, each of another cluster, make up the first wave. No other node starts before they have proved
-            themselves. V(0) means that there are none.
+          - The size of a first wave that must succeed before any other node starts. V(0) disables it.
         type: int
         default: 0
       wave_limit:
-        description: The most nodes in one wave. V(0) means any number.
+        description: The maximum number of nodes in a wave. V(0) means no limit.
         type: int
         default: 10
       pause_after:
@@ -92,8 +85,8 @@ options:
     type: dict
   saved:
     description:
-      - A plan.json of an earlier run. The plan is refused if it differs in anything that matters from the saved one.
-      - A node that has reached the saved plan's target in the meantime is no difference.
+      - The plan.json of an earlier run. The new plan is refused if its nodes, versions, packages, hooks or order differ.
+      - Nodes that have since reached their target are ignored.
     type: path
   dest:
     description: Where to write the plan as JSON. Not written in check mode, nor over O(saved).
@@ -104,19 +97,17 @@ attributes:
     description: Runs on the controller.
   async:
     support: none
-    description: It ends at once.
+    description: Not supported.
   check_mode:
     support: full
     description: Writes no file; the plan is the same.
   diff_mode:
     support: none
-    description: Nothing is changed that a difference could be shown of.
+    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_package
 notes:
-  - The ids of its own findings are C(node-unreachable) and C(one-way), which are blockers; C(version-path), C(machine-twice),
-    C(package-manager), C(package-arch), C(package-version), C(package-product) and C(disk-space), which are errors; and
-    C(accept-unknown), a warning.
+  - C(docs/reference/findings.md) describes the findings.
 """
 
 EXAMPLES = r"""
@@ -195,25 +186,24 @@ plan:
           type: str
           sample: influxdb
         from:
-          description: The release that runs, or that a change left half-way; empty if that is not known.
+          description: The version before this run; empty if unknown.
           type: str
           sample: 1.3.9
         to:
-          description: The release that the node is taken to.
+          description: The target version.
           type: str
           sample: 1.4.3
         path:
-          description: The path it takes; empty if it takes none.
+          description: The id of its upgrade path, if any.
           type: str
           sample: influxdb
         role:
-          description: The role that takes it.
+          description: The role that implements the path.
           type: str
           sample: influxdb
         state:
           description:
-            - V(upgrade) in this run, V(nothing) to do as it runs the target, V(refused) as there is no path or it cannot be reached,
-              or V(later) in a run after the pause.
+            - V(upgrade) (changed in this run), V(nothing) (already at the target), V(refused) or V(later) (after the pause).
           type: str
           sample: upgrade
         reason:
@@ -225,7 +215,7 @@ plan:
           type: int
           sample: 1
         after:
-          description: The nodes that have to prove themselves done before it starts.
+          description: The nodes that must succeed before it starts.
           type: list
           elements: str
         steps:
@@ -241,11 +231,11 @@ plan:
           type: int
           sample: 150000000
         backup_id:
-          description: The name of its folder below backup in the state directory.
+          description: The name of its directory under C(backup/) in the state directory.
           type: str
           sample: influxdb-1.3.9-1.4.3
         package:
-          description: What is known of the package that it takes, or null.
+          description: The target package's metadata, or null.
           type: dict
     waves:
       description: The names of the nodes that this run upgrades, wave by wave. Empty unless the verdict is V(go).
@@ -263,7 +253,7 @@ plan:
       type: list
       elements: dict
     notes:
-      description: What to know about the releases on the way.
+      description: Notes on the versions that the upgrade crosses.
       type: list
       elements: str
     verdict:
@@ -275,7 +265,7 @@ plan:
       type: str
       sample: 1 node to be upgraded to 1.4.3 in 1 wave.
 verdict:
-  description: V(go), V(refused), or V(nothing) where every node runs the target already.
+  description: V(go), V(refused), or V(nothing) if no node needs a change.
   returned: success
   type: str
   sample: go

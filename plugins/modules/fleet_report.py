@@ -9,45 +9,40 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_report
-short_description: Report what became of a fleet
+short_description: Write the report of a run
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Writes C(report.json), C(report.html), C(report.md) and C(junit.xml), and shows a summary. Runs on the controller and looks at no host.
-  - Judges every node from what was reported of it. What is not proved is not done. A node that nothing was heard of, one whose data
-    differs, and one whose last verification did not succeed make RV(ok) false, whatever else is said of them.
-  - A bad upgrade never fails the task. The playbook decides that from RV(ok).
-  - Never counts as a change, as a report tells of the fleet and is no part of it.
-  - Values of keys whose names contain password, passwd, passphrase, secret or token, and such settings inside of texts, are replaced by
-    C(***) wherever they occur.
-  - Terminal sequences and control characters are taken out of texts.
+  - Writes C(report.json), C(report.html), C(report.md) and C(junit.xml) on the controller, and prints a summary.
+  - Derives each node's status from evidence. A missing result, differing data or a failed verification makes RV(ok) false.
+  - A failed upgrade does not fail this task; check RV(ok). The task never reports a change.
+  - Masks the values of keys and settings whose names contain password, passwd, passphrase, secret or token.
+  - Strips terminal escape sequences and control characters.
 options:
   dest:
     description:
-      - The folder on the controller to write to. It is made with its parents.
-      - Files of an earlier report in it are replaced, each in one step.
-      - Required without O(source). With it, its folder is the default.
+      - The output directory, which is created if missing. Existing files are replaced atomically.
+      - Defaults to the directory of O(source), and is required without it.
     type: path
   run:
     description:
-      - What is known of the run as a whole. Any key may be missing.
+      - Details of the run. All keys are optional.
       - C(id) (string) names it.
       - C(started) and C(ended) (numbers, seconds since 1970). C(ended) is the present time by default.
       - C(controller), C(user) and C(collection_version) (strings); by default the controller's host name, the user who runs the
         task and the version of this collection.
-      - C(path) (string), the upgrade path that was asked for.
-      - C(check) and C(plan_only) (booleans, default false) say that nothing was to be changed. A node that is planned is then well
-        without any outcome.
+      - C(path) (string) is the requested upgrade path.
+      - C(check) and C(plan_only) (booleans) mark a dry run, in which planned nodes need no outcome.
     type: dict
   plan:
     description:
-      - The RV(dbfleet.upgrade.fleet_plan#module:plan) of the run. Empty or not given when none could be made, which is never well.
-      - Its C(direction) tells whether nodes were upgraded (V(upgrade), also when it is missing), or rolled back (V(recover), V(rollback)).
+      - The RV(dbfleet.upgrade.fleet_plan#module:plan) of the run. Without it, RV(ok) is false.
+      - Its C(direction) defaults to V(upgrade).
     type: dict
   nodes:
     description:
-      - What is known of each host. Any key but C(name) may be missing, as hosts die half-way.
+      - The results of each host. Only C(name) is required.
       - C(name), C(cluster), C(from), C(to) (strings).
       - C(outcome) is a dictionary with C(status), C(phase), C(reason) (strings), C(downtime) and C(upgrade_seconds) (seconds).
         C(status) is one of C(done), C(nothing), C(later), C(held), C(refused), C(rolled_back), C(rollback_failed), C(failed),
@@ -56,26 +51,25 @@ options:
         C(nothing) counts only if C(phase) is C(verify), or the timeline holds a verification that
         succeeded.
       - C(fingerprint) is a dictionary with C(level) (string), C(before) and C(after) (dictionaries of counts) and C(differences) (list of
-        sentences). Of the counts, C(covered) and C(buckets) tell how much of the data was compared. It may also have C(method)
+        sentences). Of the counts, C(covered) and C(buckets) show how much of the data was compared. It may also have C(method)
         and C(sentence) (strings), C(skipped) and C(notes) (lists of sentences), C(partial_accepted) and
         C(differences_accepted) (booleans).
       - C(upgrade_fingerprint) has the same form. It is the comparison that preceded an automatic rollback.
-      - C(backup) is a dictionary with C(kind), C(path), C(bytes), C(files) (a number) and C(verified), a boolean or a list of
-        sentences that
-        say how. Its C(snapshot) is a dictionary with C(path), C(mode) (C(link) or C(copy)) and C(bytes).
+      - C(backup) is a dictionary with C(kind), C(path), C(bytes), C(files) (a number) and C(verified) (a boolean or a list of checks).
+        Its C(snapshot) has C(path), C(mode) (C(link) or C(copy)) and C(bytes).
       - C(rollback_package) is a dictionary with C(path), C(version) and C(source) (C(given), C(cache) or C(rebuilt)).
       - C(config) is a dictionary with C(renamed), C(dropped), C(carried) (lists of texts, or of dictionaries as
         M(dbfleet.upgrade.influxdb_config) returns them) and C(diff) (a unified diff).
       - C(swap) is a dictionary with C(steps), C(downtime) (seconds), C(outcome) and C(error). A step has C(name), C(started) (seconds since
         1970), C(seconds) and C(status). The service stops in a step whose name begins with C(stop).
       - C(timeline) is a list of dictionaries with C(phase), C(started), C(ended) (seconds since 1970), C(status) (C(ok), C(failed) or
-        C(skipped)) and C(detail). A phase that began and has no end did not end.
+        C(skipped)) and C(detail). A phase without C(ended) is unfinished.
       - C(findings) is a list of dictionaries with C(id), C(severity), C(message), C(remedy) and C(accepted).
     type: list
     elements: dict
   source:
     description:
-      - The C(report.json) of an earlier run, to write the other files again. It is not changed itself.
+      - An existing C(report.json) from which to render the other files. It is not modified.
       - Mutually exclusive with O(run), O(plan) and O(nodes).
     type: path
   merge:
@@ -91,13 +85,13 @@ options:
 attributes:
   action:
     support: full
-    description: Has a part that runs on the controller, and no other.
+    description: Runs on the controller.
   check_mode:
     support: full
     description: Shows the summary and writes nothing.
   diff_mode:
     support: none
-    description: The files are new with every run.
+    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_plan
 """
@@ -114,12 +108,12 @@ EXAMPLES = r"""
     nodes: "{{ fleet_nodes }}"
   register: report
 
-- name: Fail unless every planned node is done and proved
+- name: Fail unless every planned node is done and verified
   ansible.builtin.fail:
     msg: "{{ report.verdict }}"
   when: not report.ok
 
-- name: Write the pages of an earlier run again
+- name: Render an earlier report again
   dbfleet.upgrade.fleet_report:
     source: reports/2018-03-19/report.json
 """
@@ -127,8 +121,7 @@ EXAMPLES = r"""
 RETURN = r"""
 ok:
   description:
-    - Whether every node of the plan is done or was verified to be there already, on positive evidence. Nodes that were left for later, as
-      asked, do not count against it.
+    - Whether every planned node is verified at its target. Postponed nodes do not count as failures.
     - Never true without a plan, with a refused plan, or without nodes.
   returned: success
   type: bool
@@ -148,12 +141,12 @@ artifact:
   type: dict
 report:
   description:
-    - Path of C(report.json), whose form is described in C(docs/report.schema.json) of this collection. O(source) where it was given.
+    - Path of C(report.json), whose format is described in C(docs/report.schema.json) of this collection. O(source) if given.
   returned: success
   type: str
   sample: /home/ops/reports/2018-03-19/report.json
 html:
-  description: Path of C(report.html), one page that needs nothing beside it.
+  description: Path of C(report.html), a self-contained page.
   returned: success
   type: str
   sample: /home/ops/reports/2018-03-19/report.html

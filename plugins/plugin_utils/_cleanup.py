@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import names, size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import names, size
 
 Facts = Mapping[str, Any]
 

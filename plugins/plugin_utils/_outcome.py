@@ -52,6 +52,8 @@ def passes_gate(facts: Facts) -> bool:
 
 def failure(facts: Facts, reason: str) -> Outcome:
     """Return the outcome of a failed upgrade: unverified if the only problem is an incomplete comparison, else failed."""
+    if "after_node" in facts.get("fleet_hooks_failed", ()):  # the hook recorded the actual error
+        reason = facts["fleet_outcome"]["reason"]
     found, phase = node_objection(facts), facts["fleet_phase_entered"]
     result = coverage(comparison(facts))
     incomplete = (result == "partly" and phase != "upgrade") or (result == "not_compared" and reason == found)

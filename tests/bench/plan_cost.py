@@ -5,7 +5,7 @@
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
@@ -40,7 +40,7 @@ def measure(count, cluster_size, statuses):
     started = time.process_time()
     plan = make_plan([node(number, cluster_size) for number in range(count)], {"canary": 1})
     table(plan)
-    assert plan.verdict == "go" and not matches(plan, plan)
+    assert plan.verdict == "go" and not plan_differences(plan, plan)
     planned = time.process_time()
     nodes = [result(entry, statuses[number % len(statuses)]) for number, entry in enumerate(plan.nodes)]
     report = build({"id": "bench"}, plan.to_dict(), nodes)

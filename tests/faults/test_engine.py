@@ -174,3 +174,27 @@ def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
     assert statuses(run) == dict.fromkeys(failing, "rolled_back")
     assert [output.count(f"smoke on {host}") for host in failing] == [1] * len(failing)
     assert "One or more items failed" not in output
+
+
+@pytest.mark.parametrize(
+    ("settings", "error"),
+    [
+        ({"fleet_soak_time": "soon"}, "fleet_soak_time is"),
+        ({"fleet_package": "absent.deb"}, "absent.deb"),
+        ({"fleet_target_version": "1.2.4"}, "downgrades are not supported"),
+    ],
+)
+def test_the_default_callback_prints_a_refusal_once(tmp_path, settings, error):
+    run = Simulation(tmp_path, a1={}, b1={}).run(**settings)
+    output = (tmp_path / "output.txt").read_text()
+    assert run.code != 0
+    assert sum(error in line for line in output.splitlines()) == 1, output
+    assert not re.search("One or more items failed|The filter plugin", output)
+
+
+def test_the_default_callback_fails_one_task_with_a_hook_error(tmp_path):
+    (tmp_path / "hook.yml").write_text(json.dumps([{"fail": {"msg": "smoke on {{ inventory_hostname }}"}}]))
+    run = Simulation(tmp_path, a1={}).run(fleet_hook_after_node="hook.yml")
+    tasks = (tmp_path / "output.txt").read_text().split("\nTASK [")
+    assert ["fatal:" in task for task in tasks if "smoke on a1" in task] == [True, False]  # the hook, then the summary
+    assert "smoke on a1" in run.nodes["a1"]["reason"]

@@ -38,7 +38,9 @@ def run_action(name, **arguments):
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as playbook:
         json.dump([play], playbook)
         playbook.flush()
-        subprocess.run([sys.executable, "-m", "ansible", "playbook", playbook.name], input="", capture_output=True, check=True)
+        subprocess.run(
+            [sys.executable, "-m", "ansible", "playbook", playbook.name], input="", capture_output=True, check=True
+        )
 
 
 def write_plan_and_reports(tree, dest, scratch):

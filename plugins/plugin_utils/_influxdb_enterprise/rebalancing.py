@@ -11,13 +11,14 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.inventory import (
     data_nodes,
     members_of,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import amount, size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
 
 Facts = Mapping[str, Any]
 
@@ -72,7 +73,7 @@ def room(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) ->
 
 def planned(result: Facts) -> list[str]:
     """Return the plan, a line for each shard, and what each data node will have."""
-    closed = f"close {amount(len(result['truncated']), 'current shard')}, so that new points go to all data nodes"
+    closed = f"close {plural(len(result['truncated']), 'current shard')}, so that new points go to all data nodes"
     steps = ([closed] if result["truncated"] else []) + [_line(step) for step in result["plan"]]
     return [*(steps or ["nothing is to be done"]), *_held(result)]
 
@@ -89,7 +90,7 @@ def outcome(result: Facts) -> list[str]:
     if result["left"]:
         weight = size(_bytes(result["left"]))
         lines.append(
-            f"{amount(len(result['left']), 'step')} left ({weight}), as these shards are not cold yet. Data nodes need up to 4 hours after "
+            f"{plural(len(result['left']), 'step')} left ({weight}), as these shards are not cold yet. Data nodes need up to 4 hours after "
             "the last point. Run again then, or have the run wait (influxdb_rebalance_wait)."
         )
     elif not result["without_room"]:

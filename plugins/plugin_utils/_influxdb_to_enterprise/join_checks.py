@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enter
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
 
 
 def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Finding]:

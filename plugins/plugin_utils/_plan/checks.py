@@ -33,7 +33,7 @@ _OWN_BLOCKERS = (
     "version-untested",
 )
 _PACKAGE_MANAGERS = ("dpkg", "rpm", "archive")
-# How uname and rpm name what dpkg names otherwise.
+# dpkg's names for the architectures of uname and rpm.
 _ARCHITECTURES = {
     "noarch": "all",
     "x86_64": "amd64",
@@ -54,7 +54,7 @@ def check_names(nodes: Iterable[Node]) -> None:
 
 
 def flag_duplicate_machines(nodes: Sequence[Node]) -> list[Node]:
-    """Find a machine that has two names: it would be changed twice at the same time, as its lock is that of this run."""
+    """Flag hosts that are the same machine. Its lock would not stop one run from changing it twice at once."""
     machines: dict[str, list[str]] = {}
     for node in nodes:
         machines.setdefault(node.machine or node.name, []).append(node.name)
@@ -70,7 +70,7 @@ def _with_other_names(node: Node, found: Sequence[str]) -> Node:
         "machine-twice",
         "error",
         f"It is the same machine as {names(others)}",
-        "Leave one name in the inventory, or choose one with fleet_hosts; another product of the machine has a run of its own",
+        "Select one of the names with fleet_hosts or --limit; upgrade other products on the machine in separate runs",
     )
     return replace(node, findings=(finding, *node.findings))
 
@@ -127,7 +127,7 @@ def package_findings(node: Node, path: Path) -> Iterable[Finding]:
         message = f"The package holds version {package.version}, and the target is {node.target_version}"
         yield _package_error(node, "package-version", message)
     if package.arch and node.arch and _dpkg_arch(package.arch) not in ("all", _dpkg_arch(node.arch)):
-        message = f"The package is made for {package.arch}, and the node is {node.arch}"
+        message = f"The package is built for {package.arch}, and the node is {node.arch}"
         yield _package_error(node, "package-arch", message)
 
 
@@ -149,7 +149,7 @@ def unknown_accepts(found: Sequence[Node], findings: Sequence[Finding]) -> list[
             "accept-unknown",
             "warning",
             f"fleet_accept names {name}, but no finding has this id",
-            "Check the spelling, or take it out of fleet_accept",
+            "Check the spelling, or remove it from fleet_accept",
         )
         for name in accepted
         if name not in known

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the planner reads and makes, and how each part is written as JSON and read back."""
+"""The planner's input and output records, and their JSON form."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
 
 SCHEMA = 1
 SEVERITIES = ("error", "blocker", "warning", "info")
@@ -29,11 +30,9 @@ RECOVER = "recover"
 ROLLBACK = "rollback"
 DIRECTIONS = (FORWARD, RECOVER, ROLLBACK)
 
-HOOKS = ("before_node", "after_node", "on_failure", "always")
-
 
 class Reader:
-    """One mapping out of a playbook or a file, read key by key; anything unexpected is a FleetError that names the place."""
+    """Reads typed values from a mapping. An invalid value raises a FleetError that names its location."""
 
     def __init__(self, data: Any, where: str) -> None:
         if not isinstance(data, Mapping):
@@ -42,53 +41,53 @@ class Reader:
         self.where = where
 
     def text(self, key: str) -> str:
-        """Read a string; what is missing is empty."""
+        """Read a string, by default ""."""
         value = self._data.get(key)
         if value is None:
             return ""
         if not isinstance(value, str):
-            raise self.wrong(key, "a string; put it in quotes")
+            raise self.invalid(key, "a string; put it in quotes")
         return value
 
     def one_of(self, key: str, choices: tuple[str, ...]) -> str:
-        """Read a string that has to be one of the choices."""
+        """Read one of the choices."""
         value = self.text(key)
         if value not in choices:
-            raise self.wrong(key, "one of " + ", ".join(choices))
+            raise self.invalid(key, "one of " + ", ".join(choices))
         return value
 
     def number(self, key: str) -> int:
-        """Read a number that is not negative, also out of a string; what is missing is 0."""
+        """Read a non-negative integer or its string form, by default 0."""
         value = self._data.get(key)
         if value is None:
             return 0
         if isinstance(value, str) and value.isdecimal():
             return int(value)
         if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            raise self.wrong(key, "a whole number, 0 or more")
+            raise self.invalid(key, "a whole number, 0 or more")
         return value
 
     def integer(self, key: str) -> int:
-        """Read a number that may be negative; what is missing is 0."""
+        """Read a signed integer, by default 0."""
         value = self._data.get(key)
         if isinstance(value, int) and not isinstance(value, bool):
             return value
         return self.number(key)
 
-    def flag(self, key: str, missing: bool | None = None) -> bool:
-        """Read true or false; unless it is said what counts where it is missing, it has to be there."""
-        value = self._data.get(key, missing)
+    def flag(self, key: str, default: bool | None = None) -> bool:
+        """Read a boolean, which is required unless it has a default."""
+        value = self._data.get(key, default)
         if not isinstance(value, bool):
-            raise self.wrong(key, "true or false")
+            raise self.invalid(key, "true or false")
         return value
 
     def items(self, key: str) -> list[Any]:
-        """Read a list; what is missing is empty."""
+        """Read a list, by default empty."""
         value = self._data.get(key)
         if value is None:
             return []
         if not isinstance(value, list):
-            raise self.wrong(key, "a list")
+            raise self.invalid(key, "a list")
         return value
 
     def texts(self, key: str) -> list[str]:
@@ -110,8 +109,8 @@ class Reader:
             Reader(entry, f"{self.where}: {key}, entry {number}") for number, entry in enumerate(self.items(key), 1)
         ]
 
-    def wrong(self, key: str, expected: str) -> FleetError:
-        """Say that a value is not what it should be."""
+    def invalid(self, key: str, expected: str) -> FleetError:
+        """Return the error for an invalid value."""
         return FleetError(
             f"{self.where}: {key} is {self._data.get(key)!r:.80}",
             expected,
@@ -120,13 +119,13 @@ class Reader:
 
     def _texts(self, key: str, entries: list[Any]) -> list[str]:
         if not all(isinstance(entry, str) for entry in entries):
-            raise self.wrong(key, "strings only")
+            raise self.invalid(key, "strings only")
         return entries
 
 
 @dataclass(frozen=True)
 class Finding:
-    """What a check found on a node; a node of "" means the run as a whole."""
+    """The result of a check. node is "" if it concerns the whole run."""
 
     node: str
     id: str
@@ -137,26 +136,26 @@ class Finding:
 
     @property
     def stops(self) -> bool:
-        """Say whether the run must not go on."""
+        """Return whether the finding stops the run."""
         return self.severity == "error" or (self.severity == "blocker" and not self.accepted)
 
 
 def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
-    """Read a finding that a check or a saved plan holds."""
+    """Read a finding from a check or a saved plan."""
     if not data.text("id"):
-        raise data.wrong("id", "the name of the check")
+        raise data.invalid("id", "the name of the check")
     severity = data.one_of("severity", SEVERITIES)
     return Finding(node, data.text("id"), severity, data.text("message"), data.text("remedy"), accepted)
 
 
-def settle(finding: Finding, accept: tuple[str, ...]) -> Finding:
-    """Mark a blocker that the user accepts; nothing else can be accepted."""
+def mark_accepted(finding: Finding, accept: tuple[str, ...]) -> Finding:
+    """Mark a finding as accepted if it is a blocker listed in accept."""
     return replace(finding, accepted=finding.severity == "blocker" and finding.id in accept)
 
 
 @dataclass(frozen=True)
 class Package:
-    """The package to install, as far as it is known."""
+    """The package to install. Unknown fields are empty."""
 
     name: str
     version: str
@@ -166,7 +165,7 @@ class Package:
 
 
 def read_package_facts(data: Reader | None) -> Package | None:
-    """Read what is known of a package."""
+    """Read a package's metadata."""
     if data is None:
         return None
     return Package(data.text("name"), data.text("version"), data.text("arch"), data.text("sha256"), data.number("size"))
@@ -174,7 +173,7 @@ def read_package_facts(data: Reader | None) -> Package | None:
 
 @dataclass(frozen=True)
 class Change:
-    """A change of a node's release that was made, or begun. One that is one_way cannot be undone: it is finished instead."""
+    """A finished or interrupted version change. Recovery finishes a one_way change instead of undoing it."""
 
     id: str
     source: str
@@ -191,11 +190,7 @@ def read_change(data: Reader | None) -> Change | None:
 
 @dataclass(frozen=True)
 class Node:
-    """A node as it was detected, and what is wanted of it.
-
-    machine is the same for two names of one host.
-    unfinished is a change that began and did not end, last the last one that ended. moved says that another cluster has its data already.
-    """
+    """A detected node and its settings. The option nodes of fleet_plan documents the fields."""
 
     name: str
     machine: str
@@ -228,11 +223,11 @@ def _read_hooks(data: Reader | None) -> tuple[tuple[str, str], ...]:
 
 
 def read_node(entry: Any) -> Node:
-    """Read a node. A cluster that is not named is the node itself."""
+    """Read a node. By default it is its own cluster."""
     data = Reader(entry, "A node")
     name = data.text("name")
     if not name:
-        raise data.wrong("name", "the name of the host")
+        raise data.invalid("name", "the name of the host")
     data.where = f"Node {name}"
     disk = data.part("disk")
     accept = tuple(data.texts("accept"))
@@ -257,7 +252,7 @@ def read_node(entry: Any) -> Node:
         disk_needed=disk.number("needed") if disk else 0,
         snapshot_bytes=data.number("snapshot_bytes"),
         rollback_removed=data.flag("rollback_removed", False),
-        findings=tuple(settle(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
+        findings=tuple(mark_accepted(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
         hooks=_read_hooks(data.part("hooks")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
@@ -266,11 +261,7 @@ def read_node(entry: Any) -> Node:
 
 @dataclass(frozen=True)
 class Options:
-    """What the user wants of the run as a whole.
-
-    direction: upgrade, recover (undo what was left unfinished) or rollback (undo the last change too).
-    path: the role (or the path) that the playbook pins; empty: each node's own.
-    """
+    """The settings of the whole run. The module fleet_plan documents the fields."""
 
     direction: str = FORWARD
     path: str = ""
@@ -282,7 +273,7 @@ class Options:
 
 
 def read_options(entry: Any) -> Options:
-    """Read the options; what is missing has its default."""
+    """Read the options and apply their defaults."""
     data = Reader(entry, "The plan's options")
     return Options(
         direction=data.one_of("direction", DIRECTIONS) if "direction" in entry else FORWARD,
@@ -305,7 +296,7 @@ class PlannedStep:
 
 @dataclass(frozen=True)
 class PlannedNode:
-    """What the run does with one node. wave is 0 where there is none; after names those that must prove themselves first."""
+    """A node's plan entry. wave is 0 if it has none; after lists the nodes that must succeed first."""
 
     name: str
     cluster: str
@@ -399,7 +390,7 @@ def read_plan(entry: Any) -> Plan:
     """Read a plan that was written by to_dict."""
     data = Reader(entry, "The saved plan")
     if data.number("schema") != SCHEMA:
-        raise data.wrong("schema", f"{SCHEMA}, which this version of the collection writes")
+        raise data.invalid("schema", f"{SCHEMA}, which this version of the collection writes")
     return Plan(
         direction=data.one_of("direction", DIRECTIONS),
         path=data.text("path"),

@@ -29,7 +29,7 @@ class Span:
 
 @dataclass(frozen=True)
 class Step:
-    """One step of a path, and whether what it did can be undone."""
+    """One step of a path."""
 
     name: str
     reversible: bool = True
@@ -47,13 +47,13 @@ class Note:
 class Path:
     """One row of the table.
 
-    packages: the names a package for this path may have; none where the product comes with an installer of its own.
-    to_product: set where the data moves into another cluster, which is there already, and the node keeps its release. Such a path is taken
-      only where it is asked for by name.
+    packages: the valid package names; empty if the product has its own installer.
+    best: the recommended target.
+    to_product: set if the data migrates to another, existing cluster. Such a path must be selected by name.
     one_way: why rollback is impossible; empty if it is possible.
     whole_cluster: all nodes of a cluster change at once, because the versions are incompatible.
-    whole_way_back: only a rollback takes all of them at once.
-    skip: releases in the range that are no target, each with its reason.
+    whole_rollback: the same, but only in a rollback.
+    skip: versions in the range that are refused as targets, each with its reason.
     """
 
     id: str
@@ -67,12 +67,12 @@ class Path:
     to_product: str = ""
     one_way: str = ""
     whole_cluster: bool = False
-    whole_way_back: bool = False
+    whole_rollback: bool = False
     skip: Mapping[str, str] = field(default_factory=dict)
     notes: tuple[Note, ...] = ()
 
-    def leads(self, start: Version, target: Version) -> bool:
-        """Say whether the row goes from start to target, releases to skip included. Another cluster may be of an earlier release."""
+    def covers(self, start: Version, target: Version) -> bool:
+        """Return whether the path covers these versions, ignoring skip. A migration's target may be older."""
         if self.product == "influxdb" and target.enterprise and not self.to_product:
             return False
         return (
@@ -96,7 +96,7 @@ class Path:
 
 @dataclass(frozen=True)
 class Gap:
-    """Releases between which there is no path, and why."""
+    """Version ranges without a path, and the reason."""
 
     product: str
     from_range: Span

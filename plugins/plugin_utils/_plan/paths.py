@@ -4,9 +4,8 @@
 
 """The table of supported upgrades.
 
-PATHS is the only place that knows which version can become which; GAPS says why the others cannot. Both are read from top to
-bottom, and the first row that fits is the answer. Patch versions are not listed one by one: they share their series' storage,
-so a new one needs no new row. A minor version newer than KNOWN takes the open-ended row and gets the blocker version-untested.
+PATHS defines which version can become which, and GAPS explains the rest. In both, the first matching row wins. Patch versions share
+their series' storage format and need no rows. A minor version newer than KNOWN gets the blocker version-untested.
 """
 
 from __future__ import annotations
@@ -93,13 +92,13 @@ PATHS: tuple[Path, ...] = (
         notes=(
             # influxdata/influxdb v1.0.0 and v1.1.0 tsdb/config.go
             Note(
-                "From 1.1, a write that would make a new series beyond max-series-per-database or max-values-per-tag is "
-                "rejected; data that is already there stays readable.",
+                "From 1.1, a write that would create a series beyond max-series-per-database or max-values-per-tag is "
+                "rejected; existing data stays readable.",
                 (1, 1),
             ),
             # influxdata/influxdb#7835; services/admin was removed in v1.3.0
             Note(
-                "From 1.3, port 8088 (backup) listens on 127.0.0.1 unless bind-address says otherwise, and the web page "
+                "From 1.3, port 8088 (backup) listens on 127.0.0.1 unless bind-address says otherwise, and the admin UI "
                 "on port 8083 is gone.",
                 (1, 3),
             ),
@@ -195,7 +194,7 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_cluster",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data", "influxdb-cluster"),
-        # Versions before 1.1 have neither truncate-shards nor copy-shard, and nobody tried to upgrade them.
+        # Versions before 1.1 lack truncate-shards and copy-shard, and are untested.
         from_range=Span((1, 1), (1,)),
         to_ranges=(Span((1, 1), (1,)),),
         best="1.2.0",
@@ -215,7 +214,7 @@ PATHS: tuple[Path, ...] = (
         to_ranges=(Span((1, 2, 0), (1, 2, 5)),),
         best="1.2.5",
         # 1.1 does not read the metadata that 1.2 has written.
-        whole_way_back=True,
+        whole_rollback=True,
         steps=_CLUSTER_STEPS,
         skip={
             "1.2.0": "InfluxData advised against 1.2.0 and 1.2.1: panics, and backups that cannot be restored",
@@ -242,7 +241,7 @@ PATHS: tuple[Path, ...] = (
         to_ranges=(Span((1, 3), (1, 3)),),
         best="1.3.9",
         # 1.2 does not read the hinted handoff queues of 1.3 (InfluxDB Enterprise 1.3 release notes).
-        whole_way_back=True,
+        whole_rollback=True,
         steps=_CLUSTER_STEPS,
         skip=_NOT_1_3,
         notes=(
@@ -370,7 +369,7 @@ PATHS: tuple[Path, ...] = (
             Step("install the new version, and verify that it serves as before"),
             Step("reclaim the virtual IP address"),
         ),
-        notes=(Note("Connections through a load balancer end when it is changed; clients have to connect again."),),
+        notes=(Note("Upgrading a load balancer closes its connections; clients must reconnect."),),
     ),
     Path(
         id="couchdb",
@@ -389,7 +388,7 @@ PATHS: tuple[Path, ...] = (
             _VERIFY,
         ),
         notes=(
-            # docs.couchdb.org, Upgrading from prior CouchDB releases
+            # docs.couchdb.org, Upgrading from prior CouchDB target_versions
             Note(
                 "CouchDB 3 does not start without an administrator, and shows the list of databases to administrators only.",
                 (3, 0),
@@ -428,7 +427,7 @@ GAPS: tuple[Gap, ...] = (
         "influxdb",
         Span((0, 7), (0, 7)),
         Span((0, 8, 4), (0, 8)),
-        "0.8.4 and later can no longer read the data of 0.7: the migration was taken out of them",
+        "0.8.4 and later can no longer read the data of 0.7: the migration was removed",
         "Choose 0.8.3, which migrates the data; a later 0.8 can open what 0.8.3 has migrated",
     ),
     Gap(
@@ -450,21 +449,21 @@ GAPS: tuple[Gap, ...] = (
         Span((0, 7), (0, 8)),
         Span((0, 9), (1,)),
         "0.9 changed the storage, the API and the query language: no later version reads the data of 0.7 or 0.8 in place",
-        "Bring 0.7 to 0.8.3 first. Then install 1.x beside it and carry the data over: 0.8.9 exists for that export only",
+        "Upgrade 0.7 to 0.8.3 first. Then install 1.x beside it and export the data to it: 0.8.9 exists for that export only",
     ),
     Gap(
         "influxdb",
         Span((0, 9), (0, 9)),
         _EVERY_INFLUXDB,
         "There is no upgrade path from 0.9, whose metastore and shards (b1, bz1) no version from 0.12 on reads",
-        "Bring a single node to 0.10.3 as InfluxData's page for 0.10 says, convert its shards with the influx_tsm of 0.10, "
+        "Upgrade a single node to 0.10.3 following InfluxData's guide, convert its shards with the influx_tsm of 0.10, "
         "and run again. A cluster of 0.9 cannot be joined by 0.10: export its data and import it into a new 1.x",
     ),
     Gap(
         "influxdb",
         Span((0, 10), (0, 11)),
         Span((0, 10), (0, 13)),
-        "The metastore changes for good between 0.11 and 0.12, so the table goes from 0.10 and 0.11 straight to 1.x",
+        "The metastore format changes in 0.12, so 0.10 and 0.11 are upgraded directly to 1.x",
         f"Choose a target from 1.0 to 1.8 {_RUN_AGAIN}",
     ),
     Gap(
@@ -472,7 +471,7 @@ GAPS: tuple[Gap, ...] = (
         Span((0, 10), (0, 11)),
         Span((1, 11), (1,)),
         "Versions after 1.8 are not known to restore the metastore of 0.10 or 0.11",
-        f"Go to 1.8.10 first, {_RUN_AGAIN} with the later target",
+        f"Upgrade to 1.8.10 first, {_RUN_AGAIN} with the later target",
     ),
     Gap(
         "influxdb",
@@ -486,7 +485,7 @@ GAPS: tuple[Gap, ...] = (
         Span((1, 0), (1, 0)),
         Span((1, 0), (1,)),
         "There is no upgrade path from InfluxDB Enterprise 1.0",
-        f"Bring the cluster to 1.1.5 as InfluxData's page for 1.1 says, {_RUN_AGAIN}",
+        f"Upgrade the cluster to 1.1.5 following InfluxData's guide, {_RUN_AGAIN}",
     ),
     Gap(
         "influxdb_enterprise",
@@ -540,6 +539,6 @@ DOWNGRADE_ADVICE: Mapping[str, str] = {
     "version and restore a backup taken with that version",
     "influxdb_cluster": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise install the older packages",
     "cloudant": "Cloudant Local does not support it: build a new cluster of the older version and replicate the data into it",
-    "couchdb": "Build a new cluster of the older version and replicate the data into it, or restore the copies of data and etc",
+    "couchdb": "Build a new cluster of the older version and replicate the data into it, or restore a backup of data and etc",
     "haproxy": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise install the older package by hand",
 }

@@ -34,9 +34,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Plan,
     PlannedNode,
     PlannedStep,
+    mark_accepted,
     read_node,
     read_options,
-    settle,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
@@ -56,34 +56,34 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict impo
 
 
 def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS) -> Plan:
-    """Plan the run. nodes and options are dictionaries as the documentation of fleet_plan describes them."""
-    wanted = read_options(options)
+    """Plan the run. The module fleet_plan documents nodes and options."""
+    settings = read_options(options)
     found = flag_duplicate_machines([read_node(node) for node in nodes])
     check_names(found)
-    entries = [_plan_node(node, wanted, paths) for node in found]
+    entries = [_plan_node(node, settings, paths) for node in found]
     findings = [finding for entry in entries for finding in entry[1]]
     own = [entry[0] for entry in entries]
-    if wanted.direction == ROLLBACK:
-        own = skip_rolled_back(own, found, wanted)
+    if settings.direction == ROLLBACK:
+        own = skip_rolled_back(own, found, settings)
         own, removed = refuse_without_backup(own, found)
         findings += removed
-    whole = changed_together(own, wanted, paths)
-    complete, missing = refuse_incomplete_clusters(own, whole)
+    together = changed_together(own, settings, paths)
+    complete, missing = refuse_incomplete_clusters(own, together)
     findings += missing
-    planned = schedule(complete, found, wanted, whole)
+    planned = schedule(complete, found, settings, together)
     findings += unknown_accepts(found, findings)
-    verdict, reason = decide(planned, findings, wanted)
+    verdict, reason = decide(planned, findings, settings)
     return Plan(
-        direction=wanted.direction,
-        path=wanted.path,
-        canary=wanted.canary,
-        wave_limit=wanted.wave_limit,
-        pause_after=wanted.pause_after,
+        direction=settings.direction,
+        path=settings.path,
+        canary=settings.canary,
+        wave_limit=settings.wave_limit,
+        pause_after=settings.pause_after,
         nodes=tuple(planned),
         waves=current_waves(planned) if verdict == GO else (),
         verify_only=tuple(node.name for node in planned if node.state == NOTHING),
         findings=tuple(findings),
-        notes=(*(_notes(planned, paths) if wanted.direction == FORWARD else ()), *_schedule_notes(planned, wanted)),
+        notes=(*(_notes(planned, paths) if settings.direction == FORWARD else ()), *_schedule_notes(planned, settings)),
         verdict=verdict,
         verdict_reason=reason,
     )
@@ -102,7 +102,7 @@ def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> tuple[Pla
     if isinstance(resolved, Refusal):
         return _refused(node, options, resolved)
     if isinstance(resolved, Nothing):
-        reason = f"It runs {node.target_version} already"
+        reason = f"It already runs {node.target_version}"
         return plan_entry(node, options, NOTHING, reason), list(node.findings)
     return _upgraded(node, options, resolved)
 
@@ -111,7 +111,7 @@ def _resolve(node: Node, options: Options, paths: Sequence[Path]) -> Path | Noth
     if node.role and options.path and node.role != options.path:
         return Refusal(
             f"The node needs the path {node.role}, and this run is pinned to {options.path}",
-            "Take the node out of this playbook's hosts, or run the playbook fleet.yml, which chooses the path of each node",
+            "Exclude the node, or run dbfleet.upgrade.fleet, which selects each node's path",
         )
     return resolve(node.product, node.version, node.target_version, node.path or node.role or options.path, paths)
 
@@ -126,12 +126,12 @@ def _unreachable(node: Node, options: Options) -> tuple[PlannedNode, list[Findin
         "Restore the connection, exclude the node, or add node-unreachable to fleet_accept to continue without it",
     )
     planned = plan_entry(node, options, REFUSED, finding.message)
-    return planned, [*node.findings, settle(finding, node.accept)]
+    return planned, [*node.findings, mark_accepted(finding, node.accept)]
 
 
 def _refused(node: Node, options: Options, refusal: Refusal) -> tuple[PlannedNode, list[Finding]]:
     errors = [finding for finding in node.findings if finding.severity == "error"]
-    if errors and not node.version:  # the check that could not look at the node has said why already
+    if errors and not node.version:  # detection has already reported why
         return plan_entry(node, options, REFUSED, errors[0].message), list(node.findings)
     finding = Finding(node.name, "version-path", "error", refusal.reason, refusal.remedy)
     return plan_entry(node, options, REFUSED, refusal.reason), [*node.findings, finding]
@@ -151,7 +151,7 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
         package=node.package,
     )
     found = [*path_findings(node, path), *node_findings(node, path), *package_findings(node, path)]
-    return planned, [*node.findings, *(settle(finding, node.accept) for finding in found)]
+    return planned, [*node.findings, *(mark_accepted(finding, node.accept) for finding in found)]
 
 
 def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, ...]:

@@ -37,7 +37,7 @@ class Refusal:
 def resolve(
     product: str, from_version: str, to_version: str, role: str = "", paths: Sequence[Path] = PATHS
 ) -> Path | Nothing | Refusal:
-    """Find the path of a node, or say why there is none. `role` (a role's or a path's name) narrows the choice."""
+    """Return a node's path, or why it has none. role is a role name or path id that narrows the choice."""
     rows = [path for path in paths if path.product == product and role in ("", path.role, path.id)]
     refusal = _unsupported(product, role, rows)
     if refusal:
@@ -51,7 +51,7 @@ def resolve(
     if _is_at_target(product, start, target, rows):
         return Nothing()
     for path in rows:
-        if path.leads(start, target) and (role or not path.to_product):
+        if path.covers(start, target) and (role or not path.to_product):
             return _usable(path, target)
     return _explain_gap(product, start, target, rows)
 
@@ -71,13 +71,13 @@ def _usable(path: Path, target: Version) -> Path | Refusal:
 def _unsupported(product: str, role: str, rows: Sequence[Path]) -> Refusal | None:
     if product not in PRODUCTS:
         return Refusal(
-            f"The product {product or '(none)'} is not one that this collection upgrades",
-            f"Take the node out of the fleet; known products: {', '.join(PRODUCTS)}",
+            f"The product {product or '(none)'} is not supported",
+            f"Exclude the node; supported products: {', '.join(PRODUCTS)}",
         )
     if not rows:
         return Refusal(
             f"The path {role} does not upgrade {PRODUCTS[product]}",
-            "Take the node out of this playbook's hosts, or run the playbook fleet.yml, which chooses the path of each node",
+            "Exclude the node, or run dbfleet.upgrade.fleet, which selects each node's path",
         )
     return None
 
@@ -86,17 +86,17 @@ def _parse_supported(product: str, text: str, what: str) -> Version | Refusal:
     version = parse(text)
     if version is None:
         return Refusal(
-            f"The version {what} is {text!r}, which is not a full version number",
+            f"The {what} version is {text!r}, which is not a full version number",
             "Give the full version, for example 1.4.3"
             if what == "requested"
             else "Check what is installed on the node",
         )
     if version.candidate and not (what == "installed" and _is_patch(version)):
         return Refusal(
-            f"The version {what}, {version}, is a release candidate or another pre-release build",
+            f"The {what} version, {version}, is a release candidate or another pre-release build",
             f"Choose the release, {dotted(version.release)}"
             if what == "requested"
-            else "Its data may be in a form that no release reads: export it, and import it into a new server of the target release",
+            else "Its storage format may be incompatible: export the data, and import it into a new server of the target version",
         )
     return _unknown(product, version, what) or version
 
@@ -119,7 +119,7 @@ def _unknown(product: str, version: Version, what: str) -> Refusal | None:
     if product == "influxdb" and numbers[:2] in KNOWN["influxdb_enterprise"]:
         reason = f"InfluxDB {dotted(numbers[:2])} ({version}, {what}) was released as InfluxDB Enterprise only"
     else:
-        reason = f"This collection does not know {name} {version}, the version {what}"
+        reason = f"This collection does not know {name} {version}, the {what} version"
     return Refusal(reason, f"Choose a known version; the nearest series: {_nearest(product, numbers)}")
 
 
@@ -148,7 +148,7 @@ def _explain_gap(product: str, start: Version, target: Version, rows: Sequence[P
         if gap.product == product and start.release in gap.from_range and target.release in gap.to_range:
             return Refusal(gap.reason, gap.remedy)
     for path in rows:
-        if path.leads(start, target):
+        if path.covers(start, target):
             return _by_name_only(path)
     return Refusal(
         f"There is no upgrade path from {PRODUCTS[product]} {start} to {target}",

@@ -26,7 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 
 
 def plan_rollback(node: Node, options: Options) -> PlannedNode:
-    """Plan the way back of a node. What speaks against it keeps only the node itself from it: others may need it badly."""
+    """Plan a node's rollback. Its blockers do not stop other nodes, whose rollback may be urgent."""
     change = node.unfinished or (node.last if options.direction == ROLLBACK else None)
     stops = [finding for finding in node.findings if finding.stops]
     if stops:
@@ -39,7 +39,7 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
 
 
 def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
-    """Leave a node where it runs what others of its cluster go back to, as after an upgrade that did not get to all of them."""
+    """Skip nodes that already run their cluster's rollback target, as after a partial upgrade."""
     reached = _rollback_targets(planned)
     reason = "It already runs its cluster's rollback target"
     return [

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compare a saved plan with what is found now."""
+"""Compares a saved plan with the current one."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 
-def matches(saved: Plan, current: Plan) -> list[str]:
-    """List how the current plan differs from the saved one; a node that meanwhile reached the saved plan's target does not."""
-    differences = [*_different_wishes(saved, current)]
+def plan_differences(saved: Plan, current: Plan) -> list[str]:
+    """List the differences between the plans, ignoring nodes that have since reached their target."""
+    differences = [*_different_settings(saved, current)]
     before = {node.name: node for node in saved.nodes}
     now = {node.name: node for node in current.nodes}
     differences += [
@@ -30,50 +30,50 @@ def matches(saved: Plan, current: Plan) -> list[str]:
     ]
     differences += [f"{name} is in the fleet and was not in the saved plan" for name in now if name not in before]
     both = [name for name in before if name in now]
-    done = {name for name in both if _arrived(before[name], now[name])}
+    done = {name for name in both if _reached_target(before[name], now[name])}
     for name in both:
         differences += _different_node(before[name], now[name], name in done)
     return differences or _different_order(saved, current, done)
 
 
-def _arrived(before: PlannedNode, now: PlannedNode) -> bool:
+def _reached_target(before: PlannedNode, now: PlannedNode) -> bool:
     return now.state == NOTHING and before.state in (UPGRADE, LATER) and same(now.to_version, before.to_version)
 
 
-def _different_wishes(saved: Plan, current: Plan) -> Iterable[str]:
+def _different_settings(saved: Plan, current: Plan) -> Iterable[str]:
     if saved.verdict == REFUSED:
-        yield f"The saved plan was refused itself: {saved.verdict_reason}"
-    wishes = {
+        yield f"The saved plan was refused: {saved.verdict_reason}"
+    settings = {
         "direction": (saved.direction, current.direction),
         "pinned path": (saved.path or "automatic", current.path or "automatic"),
         "number of canaries": (saved.canary, current.canary),
         "wave limit": (saved.wave_limit, current.wave_limit),
         "wave to pause after": (saved.pause_after, current.pause_after),
     }
-    for what, (before, now) in wishes.items():
+    for what, (before, now) in settings.items():
         if before != now:
             yield f"The {what} was {before} and is {now}"
 
 
 def _digest(node: PlannedNode) -> str:
-    return node.package.sha256 if node.package and node.package.sha256 else "not known"
+    return node.package.sha256 if node.package and node.package.sha256 else "unknown"
 
 
 def _different_node(before: PlannedNode, now: PlannedNode, done: bool) -> Iterable[str]:
     if before.cluster != now.cluster:
         yield f"{now.name} was in the cluster {before.cluster} and is in {now.cluster}"
     if before.to_version != now.to_version:
-        yield f"{now.name} was to go to {before.to_version}, and now to {now.to_version}"
+        yield f"The target of {now.name} changed from {before.to_version} to {now.to_version}"
     if done:
         return
     if before.hooks != now.hooks:
         yield f"The hooks of {now.name} changed"
     if _digest(before) != _digest(now):
-        yield f"{now.name} was to take the package with the sha256 {_digest(before)}, and now {_digest(now)}"
+        yield f"The package sha256 of {now.name} changed from {_digest(before)} to {_digest(now)}"
     if before.from_version != now.from_version:
         yield f"{now.name} ran {before.from_version or 'an unknown version'} and runs {now.from_version or 'an unknown version'}"
     if _intent(before) != _intent(now):
-        yield f"{now.name} was to take {_intent(before)}, and now it is {_intent(now)}"
+        yield f"{now.name} changed from {_intent(before)} to {_intent(now)}"
 
 
 def _intent(node: PlannedNode) -> str:
@@ -81,7 +81,7 @@ def _intent(node: PlannedNode) -> str:
 
 
 def _different_order(saved: Plan, current: Plan, done: set[str]) -> list[str]:
-    """Compare the order. Where nodes are done, the others may be in an earlier wave, but never before a node of their cluster."""
+    """Compare the order. Once nodes are done, others may move to earlier waves, but keep their order within the cluster."""
     if not done:
         waves = {node.name: node.wave for node in current.nodes}
         moved = [node.name for node in saved.nodes if waves[node.name] != node.wave]

@@ -32,32 +32,32 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import
 
 
 def changed_together(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> set[str]:
-    """Return the names of the nodes that change together with all others of their cluster.
+    """Return the names of the nodes that change together with the rest of their cluster.
 
-    The id of a change begins with that of its path. A way back that was cut off left several nodes half-way where it takes all at once, and
-    an upgrade one at most, which is undone alone.
+    A change id starts with its path id. On a whole_rollback path, an interrupted rollback leaves several unfinished nodes, which
+    recover together. An interrupted upgrade leaves at most one, which recovers alone.
     """
     rows = {path.id: path for path in paths}
     found = [(node, rows.get(node.backup_id.rsplit("-", 2)[0])) for node in planned if node.state == UPGRADE]
     always = {node.name for node, path in found if path and path.whole_cluster}
     if options.direction == FORWARD:
         return always
-    back = [node for node, path in found if path and path.whole_way_back]
+    back = [node for node, path in found if path and path.whole_rollback]
     several = Counter(node.cluster for node in back)
     return always | {node.name for node in back if options.direction == ROLLBACK or several[node.cluster] > 1}
 
 
 def refuse_incomplete_clusters(
-    planned: Sequence[PlannedNode], whole: Collection[str]
+    planned: Sequence[PlannedNode], simultaneous: Collection[str]
 ) -> tuple[list[PlannedNode], list[Finding]]:
-    """Refuse the nodes of a cluster that is changed as a whole, where one of them cannot take part."""
+    """Refuse a cluster that changes as a whole if one of its nodes is refused."""
     members: dict[str, list[PlannedNode]] = {}
     for node in planned:
         members.setdefault(node.cluster, []).append(node)
     missing = {
         cluster: names(node.name for node in nodes if node.state == REFUSED)
         for cluster, nodes in members.items()
-        if any(node.name in whole for node in nodes)
+        if any(node.name in simultaneous for node in nodes)
     }
     found = [
         Finding(
@@ -74,12 +74,12 @@ def refuse_incomplete_clusters(
 
 
 def schedule(
-    planned: Sequence[PlannedNode], found: Sequence[Node], options: Options, whole: Collection[str]
+    planned: Sequence[PlannedNode], found: Sequence[Node], options: Options, simultaneous: Collection[str]
 ) -> list[PlannedNode]:
     """Give every node to be upgraded its wave and the nodes it waits for."""
     clusters = _clusters(planned, found)
     todo = {node.name: node for node in planned if node.state == UPGRADE}
-    queues = [_turns([todo[name] for name in names if name in todo], whole) for names in clusters.values()]
+    queues = [_turns([todo[name] for name in names if name in todo], simultaneous) for names in clusters.values()]
     waves = cut_waves([queue for queue in queues if queue], options.wave_limit, options.canary)
     numbers = {name: number for number, wave in enumerate(waves, 1) for name in wave}
     canaries = waves[0] if options.canary and waves else []
@@ -87,7 +87,7 @@ def schedule(
 
 
 def _clusters(planned: Sequence[PlannedNode], found: Sequence[Node]) -> dict[str, list[str]]:
-    """Return the names of each cluster's nodes that can prove themselves, in the order of their upgrade."""
+    """Return each cluster's node names in upgrade order, without refused nodes."""
     ranks = {node.name: node.rank for node in found}
     clusters: dict[str, list[str]] = {node.cluster: [] for node in planned}
     for node in sorted(planned, key=lambda one: ranks[one.name]):  # stable: equal ranks keep the inventory's order
@@ -96,10 +96,10 @@ def _clusters(planned: Sequence[PlannedNode], found: Sequence[Node]) -> dict[str
     return clusters
 
 
-def _turns(nodes: Sequence[PlannedNode], whole: Collection[str]) -> list[list[str]]:
-    """Return the nodes of a cluster in their order, those together that change at once."""
-    together = [node.name for node in nodes if node.name in whole]
-    alone = [[node.name] for node in nodes if node.name not in whole]
+def _turns(nodes: Sequence[PlannedNode], simultaneous: Collection[str]) -> list[list[str]]:
+    """Group a cluster's nodes into turns: those that change together, then each other node."""
+    together = [node.name for node in nodes if node.name in simultaneous]
+    alone = [[node.name] for node in nodes if node.name not in simultaneous]
     return [together, *alone] if together else alone
 
 

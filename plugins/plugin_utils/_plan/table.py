@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Show a plan to people: plain text that fits a terminal of 110 columns."""
+"""Formats a plan for a terminal of 110 columns."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Plan,
     PlannedNode,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names, releases
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import snapshot_space
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names, target_versions
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import snapshot_space
 
 WIDTH = 110
 BACK = "roll back"
 _GAP = "  "
 _HEADER = ("node", "cluster", "from", "to", "path", "wave", "state")
 _SHRINKABLE = (0, 1)  # host and cluster names have no limit of their own
-_LEAST = 12
+_MIN_WIDTH = 12
 _NODES_SHOWN = 8
 
 _SEVERITY_TITLES = {
@@ -54,11 +54,11 @@ def table(plan: Plan, with_reason: bool = True) -> str:
 
 def _title(plan: Plan) -> str:
     back = "recovery" if any(node.one_way for node in plan.nodes) else "rollback"
-    forth = "move" if any(node.moves for node in plan.nodes) else "upgrade"
-    what = forth if plan.direction == FORWARD else back
+    forward = "move" if any(node.moves for node in plan.nodes) else "upgrade"
+    what = forward if plan.direction == FORWARD else back
     # In a rollback, a node with nothing to undo has its current version as its target.
     targeted = [node for node in plan.nodes if plan.direction == FORWARD or node.backup_id]
-    target = f" to {releases(targeted)}" if targeted else ""
+    target = f" to {target_versions(targeted)}" if targeted else ""
     found = [node.package for node in plan.nodes if node.package]
     packages = dict.fromkeys(f"{one.name} {one.version}".rstrip() for one in found)
     given = f", package {' and '.join(packages)}" if packages else ""
@@ -86,11 +86,11 @@ def _row(node: PlannedNode, change: str) -> tuple[str, ...]:
         node.to_version,
         node.path or "-",
         str(node.wave) if node.wave else "-",
-        _todo(node, change) + ("*" if node.one_way else ""),
+        _action(node, change) + ("*" if node.one_way else ""),
     )
 
 
-def _todo(node: PlannedNode, change: str) -> str:
+def _action(node: PlannedNode, change: str) -> str:
     if node.state != UPGRADE:
         return node.state
     if change == BACK:
@@ -99,11 +99,11 @@ def _todo(node: PlannedNode, change: str) -> str:
 
 
 def _widths(rows: Sequence[Sequence[str]]) -> list[int]:
-    """Give each column what it needs; where that is too much, the longest names are cut."""
+    """Return the column widths, shrinking the name columns to fit."""
     widths = [max(len(row[column]) for row in rows) for column in range(len(_HEADER))]
     while sum(widths) + len(_GAP) * (len(widths) - 1) > WIDTH:
         widest = max(_SHRINKABLE, key=lambda column: widths[column])
-        if widths[widest] <= _LEAST:
+        if widths[widest] <= _MIN_WIDTH:
             break
         widths[widest] -= 1
     return widths
@@ -118,12 +118,12 @@ def _fit(cell: str, width: int) -> str:
 
 
 def _findings(severity: str, findings: Sequence[Finding]) -> list[str]:
-    """Show each different finding once, with the nodes that have it."""
+    """List each distinct finding once, with its nodes."""
     lines = ["", _SEVERITY_TITLES[severity]] if findings else []
-    alike: dict[tuple[str, str, str, bool], list[str]] = {}
+    groups: dict[tuple[str, str, str, bool], list[str]] = {}
     for finding in findings:
-        alike.setdefault((finding.id, finding.message, finding.remedy, finding.accepted), []).append(finding.node)
-    for (name, message, remedy, accepted), nodes in alike.items():
+        groups.setdefault((finding.id, finding.message, finding.remedy, finding.accepted), []).append(finding.node)
+    for (name, message, remedy, accepted), nodes in groups.items():
         where = f" ({names(nodes, _NODES_SHOWN)})" if any(nodes) else ""
         lines += _wrapped(f"{name}{where}: {message}{' - accepted' if accepted else ''}", "  ", "    ")
         if remedy and not accepted:

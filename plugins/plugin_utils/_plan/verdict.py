@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
@@ -49,21 +50,21 @@ def _all_refused(planned: Sequence[PlannedNode], stops: Sequence[Finding]) -> st
 
 
 def _nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
-    there = [node for node in planned if node.state == NOTHING]
-    if any(node.moves for node in there):
-        return f"The data of {names(node.name for node in there)} was already migrated."
+    unchanged = [node for node in planned if node.state == NOTHING]
+    if any(node.moves for node in unchanged):
+        return f"The data of {names(node.name for node in unchanged)} was already migrated."
     if options.direction == FORWARD:
-        return f"Every node that can be reached runs {releases(there)} already."
-    return f"There is no change to roll back on {names(node.name for node in there)}."
+        return f"Every reachable node already runs {target_versions(unchanged)}."
+    return f"There is no change to roll back on {names(node.name for node in unchanged)}."
 
 
 def _operation(upgrades: Sequence[PlannedNode], options: Options) -> str:
     back = "be recovered" if any(node.one_way for node in upgrades) else "roll back"
-    forth = "move" if any(node.moves for node in upgrades) else "be upgraded"
-    return f"to {forth if options.direction == FORWARD else back} to {releases(upgrades)}"
+    forward = "move" if any(node.moves for node in upgrades) else "be upgraded"
+    return f"to {forward if options.direction == FORWARD else back} to {target_versions(upgrades)}"
 
 
-def releases(nodes: Iterable[PlannedNode]) -> str:
+def target_versions(nodes: Iterable[PlannedNode]) -> str:
     """Return the target versions of nodes: "1.4.3", or "1.4.3 (2 nodes) and 3.3.3 (1 node)"."""
     targets = Counter(node.to_version or "?" for node in nodes)
     if len(targets) == 1:
@@ -72,7 +73,5 @@ def releases(nodes: Iterable[PlannedNode]) -> str:
 
 
 def names(found: Iterable[str], most: int = 5) -> str:
-    """Return the names once each; beyond a few only how many more."""
-    unique = list(dict.fromkeys(found))
-    more = f" and {len(unique) - most} more" if len(unique) > most else ""
-    return ", ".join(unique[:most]) + more
+    """List the first distinct names, and count the rest."""
+    return name_list(list(dict.fromkeys(found)), most)

@@ -2,19 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What to do next, for every kind of node that is not where it should be."""
+"""Builds the report's "What to do next" section."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status, words
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport
 
 AGAIN = "Run the same playbook again: it inspects every node and resumes where this run stopped."
 
-# For an upgrade, and for a way back.
+# After an upgrade, and after a rollback.
 _NOTHING_LEFT = (
     "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup.",
     "Nothing. The backups stay on the nodes, and the same upgrade can be run again.",
@@ -26,14 +28,14 @@ _UNFINISHED = (
 )
 _MOVED = "Nothing. The source keeps its data until you remove it."
 
-# What stops a cluster, as opposed to nodes that only wait behind it.
-_CULPRITS = tuple(name for name in status.BAD if name != "held")
+# Held nodes only wait for one of these.
+_FAILURES = tuple(name for name in status.BAD if name != "held")
 
 
-class _Scene:
+class _Context:
     """The advice that depends on other nodes, computed once per report."""
 
-    def __init__(self, nodes: Sequence[Facts], back: bool) -> None:
+    def __init__(self, nodes: Sequence[NodeReport], back: bool) -> None:
         self.back = back
         changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
         lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
@@ -42,38 +44,34 @@ class _Scene:
         # By cluster; None is the whole fleet.
         self.causes: dict[str | None, list[str]] = {None: []}
         for node in nodes:
-            for cluster in {None, node["cluster"]} if node["status"] in _CULPRITS else ():
-                self.causes.setdefault(cluster, []).append(f"{node['name']} ({words.STATUS_WORDS[node['status']]})")
+            for cluster in {None, node["cluster"]} if node["status"] in _FAILURES else ():
+                self.causes.setdefault(cluster, []).append(f"{node['name']} ({fmt.STATUS_LABELS[node['status']]})")
 
 
-def advice(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts]:
+def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return the next steps as {nodes, status, steps}, the most urgent first; nodes with the same steps share an entry."""
     if status.is_provisional(plan, nodes):
         return [_general(_UNFINISHED, AGAIN)]
-    scene = _Scene(nodes, status.goes_back(plan))
+    context = _Context(nodes, status.is_rollback(plan))
     entries: dict[tuple[str, ...], Facts] = {}
     for node in nodes:
-        steps = [] if _is_told(node, run, plan) else _STEPS.get(node["status"], _nothing)(node, scene)
-        if steps:
+        if node["status"] in _STEPS and not _is_covered(node, run, plan):
+            steps = _STEPS[node["status"]](node, context)
             entry = entries.setdefault(
                 (node["status"], *steps), {"nodes": [], "status": node["status"], "steps": steps}
             )
             entry["nodes"].append(node["name"])
-    return [*_whole(run, plan, nodes), *entries.values()]
+    return [*_run_advice(run, plan, nodes), *entries.values()]
 
 
-def _is_told(node: Facts, run: Facts, plan: Facts | None) -> bool:
-    """Say whether the steps for the whole run tell all that there is to do about a node."""
+def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:
+    """Return whether the advice for the whole run already covers a node."""
     if plan is None or plan["verdict"] == "refused":
-        return node["status"] in ("held", "later") or bool(node["status"] == "refused" and _settle(node["findings"]))
+        return node["status"] in ("held", "later") or bool(node["status"] == "refused" and _remedies(node["findings"]))
     return status.is_dry(run) and node["status"] == "later"
 
 
-def _nothing(node: Facts, scene: _Scene) -> list[str]:
-    return []
-
-
-def _whole(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts]:
+def _run_advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return the next steps that belong to no single node."""
     if not nodes and plan is not None and plan["verdict"] != "refused":
         return [_general("Check the inventory, --limit and fleet_hosts: no host was selected.")]
@@ -82,7 +80,7 @@ def _whole(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts
     if plan is None:
         return [_general("Fix the planning error shown below or in the playbook's output.", AGAIN)]
     if plan["verdict"] == "refused":
-        return [_general("Fix the errors and blockers.", *_settle(plan["findings"]), AGAIN)]
+        return [_general("Fix the errors and blockers.", *_remedies(plan["findings"]), AGAIN)]
     if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
         return [
             _general("Read the plan below. To apply it, run the playbook without --check and without fleet_plan_only.")
@@ -90,7 +88,7 @@ def _whole(run: Facts, plan: Facts | None, nodes: Sequence[Facts]) -> list[Facts
     if all(node["status"] in status.GOOD for node in nodes):
         if any(node["moves"] for node in nodes):
             return [_general(_MOVED)]
-        return [_general(_NOTHING_LEFT[status.goes_back(plan)])]
+        return [_general(_NOTHING_LEFT[status.is_rollback(plan)])]
     return []
 
 
@@ -98,27 +96,27 @@ def _general(*steps: str) -> Facts:
     return {"nodes": [], "status": None, "steps": list(steps)}
 
 
-def _settle(findings: Sequence[Facts]) -> list[str]:
+def _remedies(findings: Sequence[Facts]) -> list[str]:
     """Return a step for each finding that stops a run."""
     steps = []
     for finding in findings:
         if status.stops(finding):
             where = f"{finding['node']}, " if finding.get("node") else ""
-            remedy = words.sentence(finding["remedy"] or finding["message"])
+            remedy = fmt.clause(finding["remedy"] or finding["message"])
             may_accept = finding["severity"] == "blocker" and "fleet_accept" not in remedy
             accept = f" Or accept it: add {finding['id']} to fleet_accept." if may_accept else ""
             steps.append(f"{where}{finding['id']}: {remedy}.{accept}")
     return steps
 
 
-def _command(playbook: str, nodes: Sequence[Facts]) -> str:
-    """Return how people call a playbook for all of these nodes that have a way back."""
+def _command(playbook: str, nodes: Sequence[NodeReport]) -> str:
+    """Return the playbook command for those nodes that can be rolled back."""
     names = ",".join(node["name"] for node in nodes if not node["one_way"])
     return f"ansible-playbook dbfleet.upgrade.{playbook} -e fleet_hosts={names}"
 
 
-def _kept(node: Facts, scene: _Scene) -> str:
-    """Say what was kept of a node's former state, and where."""
+def _backup_location(node: NodeReport, context: _Context) -> str:
+    """Describe where a node's backup and old package are."""
     kept = []
     backup, package = node["backup"] or {}, node["rollback_package"] or {}
     if backup.get("path"):
@@ -127,34 +125,34 @@ def _kept(node: Facts, scene: _Scene) -> str:
         kept.append(f"the package of {package['version'] or 'the old version'} in {package['path']}")
     if kept:
         return f"Kept on the node: {' and '.join(kept)}."
-    if scene.back:
+    if context.back:
         return "The node's state directory holds the backup in backup/ and the old package in stage/."
     return "This run recorded no backup."
 
 
-def _failed(node: Facts, scene: _Scene) -> list[str]:
+def _failed(node: NodeReport, context: _Context) -> list[str]:
     if node["phase"] == "always":
         return ["Only the always hook failed. Fix it and run the same playbook again, which repeats the hook."]
     if not status.was_changed(node):
         return ["It was not changed. Fix the cause.", AGAIN]
-    return [_not_rolled_back(node, scene), _kept(node, scene), f"Fix the cause. {AGAIN}"]
+    return [_not_rolled_back(node, context), _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
 
-def _not_rolled_back(node: Facts, scene: _Scene) -> str:
+def _not_rolled_back(node: NodeReport, context: _Context) -> str:
     if node["one_way"]:
         return "It was not rolled back, because the change is one-way."
-    return _CHECK_FIRST if scene.back else scene.rollback
+    return _CHECK_FIRST if context.back else context.rollback
 
 
-def _rolled_back(node: Facts, scene: _Scene) -> list[str]:
+def _rolled_back(node: NodeReport, context: _Context) -> list[str]:
     return [f"It serves {node['from'] or 'its old version'} again. Fix the cause.", AGAIN]
 
 
-def _unverified(node: Facts, scene: _Scene) -> list[str]:
+def _unverified(node: NodeReport, context: _Context) -> list[str]:
     if node["data"] == "differs":
         return [
             "The node serves, but its data differs. Review the differences in its details.",
-            _kept(node, scene),
+            _backup_location(node, context),
             AGAIN,
         ]
     if node["data"] == "partly":
@@ -166,53 +164,53 @@ def _unverified(node: Facts, scene: _Scene) -> list[str]:
     return ["The node serves, but its data was not compared. Keep its backup.", AGAIN]
 
 
-def _rollback_failed(node: Facts, scene: _Scene) -> list[str]:
+def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
     if (node["swap"] or {}).get("outcome") == "restored":
         return [
             "The old version was restored and started, but a later step failed. Check first whether the node serves clients.",
-            _kept(node, scene),
+            _backup_location(node, context),
             AGAIN,
         ]
     return [
         "Fix this node first: assume that it is down. Read swap.log in the state directory on the node.",
-        _kept(node, scene),
+        _backup_location(node, context),
         "Do not modify the backup. Restore the missing files manually and start the service.",
         f"When the node serves again, {AGAIN[0].lower()}{AGAIN[1:]}",
     ]
 
 
-def _lost(node: Facts, scene: _Scene) -> list[str]:
-    kept = [_kept(node, scene)] if status.was_changed(node) else []
+def _lost(node: NodeReport, context: _Context) -> list[str]:
+    kept = [_backup_location(node, context)] if status.was_changed(node) else []
     steps = ["Restore the connection to the node.", *kept, AGAIN]
-    if scene.back or node["one_way"]:
+    if context.back or node["one_way"]:
         return steps
-    return [*steps, scene.recover]
+    return [*steps, context.recover]
 
 
-def _held(node: Facts, scene: _Scene) -> list[str]:
-    everyone = scene.causes[None]
-    own = scene.causes.get(node["cluster"]) if node["cluster"] else None
-    said = words.names(own or everyone or ["-"])
+def _held(node: NodeReport, context: _Context) -> list[str]:
+    everyone = context.causes[None]
+    own = context.causes.get(node["cluster"]) if node["cluster"] else None
+    causes = fmt.names(own or everyone or ["-"])
     if own:
-        return [f"It was not changed: {said} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
-    return [f"It was not changed. Fix {said} first." if everyone else "It was not changed.", AGAIN]
+        return [f"It was not changed: {causes} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
+    return [f"It was not changed. Fix {causes} first." if everyone else "It was not changed.", AGAIN]
 
 
-def _refused(node: Facts, scene: _Scene) -> list[str]:
-    return [*(_settle(node["findings"]) or ["It was not changed. Fix the cause."]), AGAIN]
+def _refused(node: NodeReport, context: _Context) -> list[str]:
+    return [*(_remedies(node["findings"]) or ["It was not changed. Fix the cause."]), AGAIN]
 
 
-def _later(node: Facts, scene: _Scene) -> list[str]:
+def _later(node: NodeReport, context: _Context) -> list[str]:
     if status.missed_deadline(node):
         return ["Not started before fleet_deadline. Run the same playbook again with a new deadline."]
     return ["Postponed by fleet_pause_after. Run the same playbook again to continue."]
 
 
-def _waiting(node: Facts, scene: _Scene) -> list[str]:
-    return [f"{words.sentence(node['reason'])}.", AGAIN]
+def _waiting(node: NodeReport, context: _Context) -> list[str]:
+    return [f"{fmt.clause(node['reason'])}.", AGAIN]
 
 
-_STEPS: dict[str, Callable[[Facts, _Scene], list[str]]] = {
+_STEPS: dict[str, Callable[[NodeReport, _Context], list[str]]] = {
     "rollback_failed": _rollback_failed,
     "failed": _failed,
     "unreachable": _lost,

@@ -21,7 +21,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 PREFIX = "fleet_artifact_"
-MAX_BYTES = _limits.DOCUMENT.maximum
 
 
 def job_name(path: str, direction: str, hosts: Sequence[str]) -> str:
@@ -43,12 +42,12 @@ def unpack(packed: Any, part: str) -> str:
     """Return the JSON text of an artifact's "plan" or "report"."""
     stream = zlib.decompressobj()
     try:
-        text = stream.decompress(base64.b64decode(packed[part]), MAX_BYTES).decode()
+        text = stream.decompress(base64.b64decode(packed[part]), _limits.DOCUMENT.maximum).decode()
     except (KeyError, TypeError, ValueError, zlib.error) as error:
         raise FleetError(
             f"No job artifact holds a readable {part} for these hosts",
             f"the {PREFIX}* variable of an earlier job with the same playbook and hosts",
         ) from error
     if not stream.eof:
-        raise FleetError(f"The {part} in a job artifact is truncated, or larger than {MAX_BYTES >> 20} MiB")
+        raise FleetError(f"The {part} in a job artifact is truncated, or larger than {_limits.DOCUMENT.text}")
     return text

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The report's files: written whole or not at all, and read back."""
+"""Reads report files, and writes them atomically."""
 
 from __future__ import annotations
 
@@ -14,16 +14,17 @@ from pathlib import Path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.junit import junit
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
 
 JSON, HTML, MARKDOWN, JUNIT = "report.json", "report.html", "report.md", "junit.xml"
 
 
-def rendered(report: Facts) -> dict[str, str]:
-    """Return the files that are drawn from a report, by name."""
+def rendered(report: Report) -> dict[str, str]:
+    """Return the rendered formats by file name."""
     return {HTML: page(report), MARKDOWN: markdown(report), JUNIT: junit(report)}
 
 
@@ -39,21 +40,21 @@ def read(path: Path) -> str:
         return content.decode(json.detect_encoding(content))
     except (OSError, UnicodeDecodeError) as error:
         raise FleetError(
-            f"{path} cannot be read: {error}", "a report.json", "name the report.json of an earlier run in source"
+            f"{path} cannot be read: {error}", "a report.json", "set source to the report.json of an earlier run"
         ) from error
 
 
-def write(folder: Path, files: Mapping[str, str]) -> None:
-    """Write files into the folder, which is made with its parents; each appears whole, or stays what it was."""
+def write(directory: Path, files: Mapping[str, str]) -> None:
+    """Create the directory, and replace each file atomically."""
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        directory.mkdir(parents=True, exist_ok=True)
         for name, text in files.items():
-            _replace(folder / name, text)
+            _replace(directory / name, text)
     except OSError as error:
         raise FleetError(
-            f"The report cannot be written to {folder}: {error.strerror or error}",
+            f"The report cannot be written to {directory}: {error.strerror or error}",
             "a writable directory on the controller",
-            "name another one in fleet_report_dir",
+            "set fleet_report_dir to another directory",
         ) from error
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""report.html: one self-contained page, drawn from the report and nothing else."""
+"""Renders report.html, a self-contained page."""
 
 from __future__ import annotations
 
@@ -15,22 +15,25 @@ from typing import Any
 import jinja2
 from markupsafe import Markup
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import PHASES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import PHASES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
     BAD,
     GOOD,
-    goes_back,
+    is_fully_verified,
     is_provisional,
-    is_whole,
+    is_rollback,
     missed_deadline,
+    stops,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.timeline import (
     NARROW,
     WIDE,
-    known_since,
     outages,
+    start_time,
     style,
     timed,
     timeline,
@@ -38,37 +41,19 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.timeline i
 
 TEMPLATES = Path(__file__).resolve().parents[3] / "roles/fleet/templates"
 
-# The symbol of a status. Color never stands alone: symbol and word say the same.
-_ICONS = {
-    "done": "ok",
-    "nothing": "ok",
-    "planned": "wait",
-    "later": "wait",
-    "waiting": "wait",
-    "held": "held",
-    "refused": "stop",
-    "rolled_back": "back",
-    "rollback_unverified": "back",
-    "unverified": "ask",
-    "unreachable": "ask",
-    "unknown": "ask",
-    "failed": "bad",
-    "rollback_failed": "bad",
-}
-
 _SEVERITY_TONES = {"error": "bad", "blocker": "bad", "warning": "warn"}
 _PHASE_TONES = {"ok": "good", "failed": "bad", "skipped": "wait", "unfinished": "bad"}
-_CHIEF = ("databases", "measurements", "series", "values", "documents")
+_MAIN_COUNTS = ("databases", "measurements", "series", "values", "documents")
 _STEP_TONES = {"ok": "good", "done": "good", "skipped": "wait", None: "good"}
 _SOURCES = {
-    "given": "given by the user",
+    "given": "fleet_rollback_package",
     "cache": "found in the node's package cache",
     "rebuilt": "rebuilt from the files on the node",
 }
-_TODO = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
+_ACTIONS = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
 
-# How many troubled nodes are shown unfolded; more would bury the page.
-_UNFOLDED = 5
+# The maximum number of failed nodes whose details start expanded.
+_MAX_EXPANDED = 5
 
 
 @cache
@@ -84,33 +69,33 @@ def _template() -> jinja2.Template:
     return environment.get_template("report.html.j2")
 
 
-def page(report: Facts) -> str:
+def page(report: Report) -> str:
     """Return report.html."""
     plan = report["plan"]
     styles = {style(entry["phase"]) for node in report["nodes"] for entry in node["timeline"]}
     return _template().render(
         report=report,
         banner=banner(report),
-        title=words.title(plan),
+        title=fmt.title(plan),
         eyebrow=_eyebrow(report),
         tiles=_tiles(report),
         drawings=[timeline(report, WIDE), timeline(report, NARROW)],
         phases=[phase for phase in (*PHASES, "hook") if phase in styles],
         provisional=is_provisional(plan, report["nodes"]),
-        beginning=words.moment(min(_moments(report), default=None)),
+        beginning=fmt.timestamp(min(_start_times(report), default=None)),
         marks=_marks(report["nodes"]),
-        unfolded=_unfolded(report["nodes"]),
+        expanded=_expanded(report["nodes"]),
         plan=plan,
         plan_findings=_plan_findings(report),
         accepted=_accepted(report),
         queue=_queue(report),
-        config_terms=words.CONFIG_TERMS.items(),
+        config_terms=fmt.CONFIG_TERMS.items(),
         step_groups=_step_groups(plan),
     )
 
 
-def banner(report: Facts) -> Facts:
-    """Return the word, the color and the symbol that sum a report up."""
+def banner(report: Report) -> Facts:
+    """Return the label, color class and icon of the overall result."""
     status, run, plan = report["totals"]["status"], report["run"], report["plan"]
     if report["ok"] and (run["check"] or run["plan_only"]):
         return {"word": "Check mode" if run["check"] else "Plan only", "tone": "wait", "icon": "wait"}
@@ -126,160 +111,158 @@ def banner(report: Facts) -> Facts:
         return {"word": "Refused", "tone": "warn", "icon": "stop"}
     if not report["nodes"]:
         return {"word": "Nothing was done", "tone": "bad", "icon": "bad"}
-    grave = any(words.tone(name) == "bad" for name in status)
-    return {"word": "Needs attention", "tone": "bad" if grave else "warn", "icon": "bad" if grave else "held"}
+    severe = any(fmt.tone(name) == "bad" for name in status)
+    return {"word": "Needs attention", "tone": "bad" if severe else "warn", "icon": "bad" if severe else "held"}
 
 
-def _moments(report: Facts) -> list[float]:
-    return [known_since(entry) for node in report["nodes"] for entry in timed(node)]
+def _start_times(report: Report) -> list[float]:
+    return [start_time(entry) for node in report["nodes"] for entry in timed(node)]
 
 
-def _eyebrow(report: Facts) -> list[str]:
+def _eyebrow(report: Report) -> list[str]:
     run, plan = report["run"], report["plan"]
-    began = words.moment(run["started"]) if run["started"] is not None else None
-    return [part for part in (words.targets(plan) or words.product(run["path"]), began, run["id"]) if part]
+    began = fmt.timestamp(run["started"]) if run["started"] is not None else None
+    return [part for part in (fmt.targets(plan) or fmt.product(run["path"]), began, run["id"]) if part]
 
 
-def _tiles(report: Facts) -> list[Facts]:
-    """Return the four numbers that people ask for first."""
+def _tiles(report: Report) -> list[Facts]:
+    """Return the four headline figures."""
     run, status = report["run"], report["totals"]["status"]
     changed = status.get("done") or report["totals"]["longest_downtime"] is not None
     took = {
         "term": "Duration",
-        "value": words.seconds(run["seconds"]),
-        "note": f"{words.clock(run['started'])} to {words.clock(run['ended'])} UTC"
-        if run["seconds"] is not None
-        else "",
+        "value": fmt.seconds(run["seconds"]),
+        "note": f"{fmt.clock(run['started'])} to {fmt.clock(run['ended'])} UTC" if run["seconds"] is not None else "",
     }
     return [*(_tiles_of_plan(report["plan"]) if report["plan"] and not changed else _tiles_of_upgrade(report)), took]
 
 
 def _tiles_of_plan(plan: Facts) -> list[Facts]:
-    """Return what to know of a plan of which nothing was carried out."""
+    """Return the figures of a plan that was not applied."""
     upgraded = [node for node in plan["nodes"] if node["state"] == "upgrade"]
     largest = max(upgraded, key=lambda node: node["disk_needed"] or 0, default=None)
-    grave = sum(finding["severity"] in ("error", "blocker") and not finding["accepted"] for finding in plan["findings"])
+    severe = sum(map(stops, plan["findings"]))
     return [
         {
-            "term": "To roll back" if goes_back(plan) else "To upgrade",
+            "term": "To roll back" if is_rollback(plan) else "To upgrade",
             "value": f"{len(upgraded)} of {len(plan['nodes'])}",
-            "note": f"in {words.amount(len(plan['waves']), 'wave')}",
+            "note": f"in {plural(len(plan['waves']), 'wave')}",
         },
         {
             "term": "Findings",
             "value": str(len(plan["findings"])),
-            "note": f"{grave} blocking" if grave else "none blocking",
+            "note": f"{severe} blocking" if severe else "none blocking",
         },
         {
             "term": "Disk needed",
-            "value": words.size(largest["disk_needed"]) if largest else "–",
+            "value": fmt.size(largest["disk_needed"]) if largest else "–",
             "note": f"maximum, on {largest['name']}" if largest else "",
         },
     ]
 
 
-def _tiles_of_upgrade(report: Facts) -> list[Facts]:
-    totals, fate = report["totals"], "rolled back" if goes_back(report["plan"]) else "upgraded"
-    unverified = "rollback_unverified" if goes_back(report["plan"]) else "unverified"
+def _tiles_of_upgrade(report: Report) -> list[Facts]:
+    totals, action = report["totals"], "rolled back" if is_rollback(report["plan"]) else "upgraded"
+    unverified = "rollback_unverified" if is_rollback(report["plan"]) else "unverified"
     done = [node for node in report["nodes"] if node["status"] == "done"]
     changed = [node for node in report["nodes"] if node["status"] in ("done", unverified)]
     down = [node for node in report["nodes"] if node["downtime"] is not None]
-    longest = max(down, key=lambda node: float(node["downtime"]), default=None)
+    longest = max(down, key=lambda node: node["downtime"] or 0, default=None)
     waves = len(report["plan"]["waves"]) if report["plan"] else 0
     return [
         {
-            "term": fate.capitalize(),
+            "term": action.capitalize(),
             "value": f"{len(done)} of {totals['nodes']}",
-            "note": f"in {words.amount(waves, 'wave')}" if waves else "",
+            "note": f"in {plural(waves, 'wave')}" if waves else "",
         },
         {
             "term": "Longest downtime",
-            "value": words.seconds(totals["longest_downtime"]),
+            "value": fmt.seconds(totals["longest_downtime"]),
             "note": longest["name"] if longest else "no node was stopped",
         },
         {
             "term": "Data fully verified",
-            "value": f"{sum(map(is_whole, done))} of {len(changed)}",
-            "note": _data_note(changed, fate),
+            "value": f"{sum(map(is_fully_verified, done))} of {len(changed)}",
+            "note": _data_note(changed, action),
         },
     ]
 
 
-def _data_note(done: Sequence[Facts], fate: str) -> str:
-    results = Counter(words.data(node) for node in done if not is_whole(node))
-    parts = [f"{words.amount(number, 'node')}: {result}" for result, number in results.items()]
-    return "; ".join(parts) or (f"nodes {fate}" if done else f"no node was {fate}")
+def _data_note(done: Sequence[NodeReport], action: str) -> str:
+    results = Counter(fmt.data(node) for node in done if not is_fully_verified(node))
+    parts = [f"{plural(number, 'node')}: {result}" for result, number in results.items()]
+    return "; ".join(parts) or (f"nodes {action}" if done else f"no node was {action}")
 
 
-def _marks(nodes: Sequence[Facts]) -> list[tuple[str, str]]:
-    """Return what the legend of the timeline explains beside the phases: style and words of what is to be seen in it."""
+def _marks(nodes: Sequence[NodeReport]) -> list[tuple[str, str]]:
+    """Return the style and label of each marker that occurs in the timeline."""
     states = {entry["status"] for node in nodes for entry in node["timeline"]}
     marks = [
-        ("down", "not serving", any(outages(node) for node in nodes)),
+        ("down", "downtime", any(outages(node) for node in nodes)),
         ("failed", "failed", "failed" in states),
-        ("open", "did not end", "unfinished" in states),
+        ("open", "unfinished", "unfinished" in states),
     ]
-    return [(style, said) for style, said, seen in marks if seen]
+    return [(style, label) for style, label, seen in marks if seen]
 
 
-def _unfolded(nodes: Sequence[Facts]) -> list[int]:
-    """Return which nodes to show unfolded: the few that something happened to, counted from one."""
-    troubled = [place for place, node in enumerate(nodes, 1) if node["status"] in BAD and node["status"] != "held"]
-    return troubled[:_UNFOLDED]
+def _expanded(nodes: Sequence[NodeReport]) -> list[int]:
+    """Return the 1-based positions of the nodes whose details start expanded."""
+    failed = [index for index, node in enumerate(nodes, 1) if node["status"] in BAD and node["status"] != "held"]
+    return failed[:_MAX_EXPANDED]
 
 
-def _queue(report: Facts) -> list[Facts]:
-    """Return the plan's nodes in the order they have their turn, those without one at the end."""
+def _queue(report: Report) -> list[Facts]:
+    """Return the plan's nodes in wave order, those without a wave last."""
     nodes: list[Facts] = report["plan"]["nodes"] if report["plan"] else []
     return sorted(nodes, key=lambda node: (node["wave"] is None, node["wave"] or 0))
 
 
-def _plan_findings(report: Facts) -> list[Facts]:
+def _plan_findings(report: Report) -> list[Facts]:
     """Return the plan's findings that no node's details show."""
     names = {node["name"] for node in report["nodes"]}
     return [finding for finding in (report["plan"] or {"findings": []})["findings"] if finding["node"] not in names]
 
 
-def _accepted(report: Facts) -> list[Facts]:
+def _accepted(report: Report) -> list[Facts]:
     """Return the accepted findings by id, each with the nodes it was accepted for."""
     found: dict[str, list[str]] = {}
     for node in report["nodes"]:
         for finding in node["findings"]:
             if finding["accepted"]:
                 found.setdefault(finding["id"], []).append(node["name"])
-    return [{"id": name, "names": words.names(nodes)} for name, nodes in found.items()]
+    return [{"id": name, "names": fmt.names(nodes)} for name, nodes in found.items()]
 
 
 def _step_groups(plan: Facts | None) -> list[Facts]:
-    """Return the steps of the plan, said once for all the nodes that share them."""
+    """Group the plan's nodes by their steps."""
     groups: dict[str, Facts] = {}
     for node in plan["nodes"] if plan else []:
         if node["steps"]:
             groups.setdefault(repr(node["steps"]), {"steps": node["steps"], "nodes": []})["nodes"].append(node["name"])
-    return [{"steps": group["steps"], "names": words.names(group["nodes"])} for group in groups.values()]
+    return [{"steps": group["steps"], "names": fmt.names(group["nodes"])} for group in groups.values()]
 
 
-def _release(node: Facts) -> str:
-    """Return how a node's release changes, or the one that it keeps."""
+def _version_change(node: Facts) -> str:
+    """Format a node's version change, or its unchanged version."""
     return node["to"] if node["from"] == node["to"] and node["to"] else f"{node['from'] or '?'} → {node['to'] or '?'}"
 
 
-def _summary(node: Facts) -> str:
-    """Return what the line of a folded node says beside its status."""
-    parts = [node["cluster"], _release(node) if node["from"] or node["to"] else None]
+def _summary(node: NodeReport) -> str:
+    """Return the summary line of a node's details."""
+    parts = [node["cluster"], _version_change(node) if node["from"] or node["to"] else None]
     if node["downtime"] is not None:
-        parts.append(f"{words.seconds(node['downtime'])} down")
+        parts.append(f"{fmt.seconds(node['downtime'])} down")
     if node["data"] != "not_compared":
-        parts.append(f"data {words.data(node)}")
+        parts.append(f"data {fmt.data(node)}")
     return " · ".join(part for part in parts if part)
 
 
-def _todo(node: Facts, plan: Facts) -> str:
-    """Return what a plan wants to be done with a node."""
+def _action(node: Facts, plan: Facts) -> str:
+    """Return a node's planned action."""
     if node["state"] == "upgrade":
         back = "finish" if node["one_way"] else "roll back"
-        return back if goes_back(plan) else "move" if node["moves"] else "upgrade"
-    return _TODO.get(node["state"], node["state"] or "–")
+        return back if is_rollback(plan) else "move" if node["moves"] else "upgrade"
+    return _ACTIONS.get(node["state"], node["state"] or "–")
 
 
 def _breakable(name: str) -> Markup:
@@ -287,18 +270,18 @@ def _breakable(name: str) -> Markup:
     return Markup(".<wbr>").join(name.split("."))
 
 
-def _brief(node: Facts) -> str:
-    """Return a node's most telling counts on one line: those that changed, else the last two that there are."""
-    rows = [row for row in words.compared(node) if row[0] in _CHIEF]
-    told = [row for row in rows if not row[3]] or rows[-2:]
+def _main_counts(node: NodeReport) -> str:
+    """Return a node's main counts: those that changed, otherwise the last two."""
+    rows = [row for row in fmt.compared(node) if row[0] in _MAIN_COUNTS]
+    shown = [row for row in rows if not row[3]] or rows[-2:]
     return ", ".join(
-        f"{after} {what}" if equal else f"{before} → {after} {what}" for what, before, after, equal in told
+        f"{after} {what}" if equal else f"{before} → {after} {what}" for what, before, after, equal in shown
     )
 
 
 def _backup_size(backup: Facts) -> str:
-    parts = [words.size(backup["bytes"]) if backup["bytes"] is not None else None]
-    parts.append(words.amount(backup["files"], "file") if backup["files"] is not None else None)
+    parts = [fmt.size(backup["bytes"]) if backup["bytes"] is not None else None]
+    parts.append(plural(backup["files"], "file") if backup["files"] is not None else None)
     return ", ".join(part for part in parts if part)
 
 
@@ -308,17 +291,18 @@ def _diff_lines(text: str) -> list[tuple[str, str]]:
     return [("at" if line.startswith(("+++", "---")) else kinds.get(line[:1], ""), line) for line in text.splitlines()]
 
 
-def _swap_steps(node: Facts) -> list[Facts]:
+def _swap_steps(node: NodeReport) -> list[Facts]:
     """Return the steps of a node's swap, each with its bar on their common axis."""
-    begun = [step for step in node["swap"]["steps"] if step["started"] is not None]
+    steps = node["swap"]["steps"] if node["swap"] else []
+    begun = [step for step in steps if step["started"] is not None]
     start = min((step["started"] for step in begun), default=0.0)
     end = max((step["started"] + (step["seconds"] or 0) for step in begun), default=0.0)
-    whole = max(end - start, 0.001)
-    shades = Markup("").join(_box("window", since - start, took, whole) for since, took in outages(node))
-    return [_swap_step(step, start, whole, shades) for step in node["swap"]["steps"]]
+    total = max(end - start, 0.001)
+    shades = Markup("").join(_box("window", since - start, took, total) for since, took in outages(node))
+    return [_swap_step(step, start, total, shades) for step in steps]
 
 
-def _swap_step(step: Facts, start: float, whole: float, shades: Markup) -> Facts:
+def _swap_step(step: Facts, start: float, total: float, shades: Markup) -> Facts:
     state = _STEP_TONES.get(step["status"], "bad")
     shown = {
         "name": (step["name"] or "step").replace("_", " "),
@@ -328,15 +312,15 @@ def _swap_step(step: Facts, start: float, whole: float, shades: Markup) -> Facts
     }
     if step["started"] is None:
         return {**shown, "at": "–", "drawing": ""}
-    box = _box("bar bad" if state == "bad" else "bar", step["started"] - start, step["seconds"] or 0, whole)
+    box = _box("bar bad" if state == "bad" else "bar", step["started"] - start, step["seconds"] or 0, total)
     drawing = Markup('<svg class="fall" viewBox="0 0 100 12" preserveAspectRatio="none" aria-hidden="true">{}{}</svg>')
     return {**shown, "at": f"+{step['started'] - start:.2f} s", "drawing": drawing.format(shades, box)}
 
 
-def _box(name: str, at: float, took: float, whole: float) -> Markup:
-    """Return a rectangle in a drawing that is 100 wide, never too narrow to be seen; downtime is as high as the row."""
-    width = max(100 * took / whole, 0.8)
-    x = min(max(100 * at / whole, 0.0), 99.2)
+def _box(name: str, at: float, took: float, total: float) -> Markup:
+    """Return a bar of visible width on a scale of 100. A downtime window fills the row's height."""
+    width = max(100 * took / total, 0.8)
+    x = min(max(100 * at / total, 0.0), 99.2)
     y, height = (0, 12) if name == "window" else (2, 8)
     return Markup('<rect class="{}" x="{:.2f}" y="{}" width="{:.2f}" height="{}"/>').format(
         name, x, y, min(width, 100 - x), height
@@ -344,36 +328,36 @@ def _box(name: str, at: float, took: float, whole: float) -> Markup:
 
 
 _FILTERS: dict[str, Any] = {
-    "amount": words.amount,
+    "plural": plural,
     "backup_size": _backup_size,
     "breakable": _breakable,
-    "brief": _brief,
-    "clock": words.clock,
-    "compared": words.compared,
-    "comparison": words.comparison,
-    "data": words.data,
+    "main_counts": _main_counts,
+    "clock": fmt.clock,
+    "compared": fmt.compared,
+    "comparison": fmt.comparison,
+    "data": fmt.data,
     "diff_lines": _diff_lines,
     "has_window": lambda node: bool(outages(node)),
-    "icon": _ICONS.get,
-    "moment": words.moment,
-    "names": words.names,
-    "packages": words.packages,
-    "phase": words.phase,
+    "icon": fmt.STATUS_ICONS.get,
+    "timestamp": fmt.timestamp,
+    "names": fmt.names,
+    "packages": fmt.packages,
+    "phase": fmt.phase,
     "phase_tone": _PHASE_TONES.get,
-    "planned_snapshots": words.planned_snapshots,
-    "release": _release,
-    "seconds": words.seconds,
+    "planned_snapshots": fmt.planned_snapshots,
+    "version_change": _version_change,
+    "seconds": fmt.seconds,
     "severity_tone": lambda severity: _SEVERITY_TONES.get(severity, "wait"),
-    "size": words.size,
-    "snapshot": words.snapshot,
+    "size": fmt.size,
+    "snapshot": fmt.snapshot,
     "source": lambda source: _SOURCES.get(source, source),
     "spaced": lambda name: name.replace("_", " "),
-    "status": words.STATUS_WORDS.get,
+    "status": fmt.STATUS_LABELS.get,
     "summary": _summary,
     "swap_steps": _swap_steps,
-    "targets": words.targets,
-    "todo": _todo,
-    "tone": words.tone,
-    "took": words.took,
-    "trouble": lambda node: node["reason"] and node["status"] not in GOOD,
+    "targets": fmt.targets,
+    "action": _action,
+    "tone": fmt.tone,
+    "phase_duration": fmt.phase_duration,
+    "has_problem": lambda node: node["reason"] and node["status"] not in GOOD,
 }

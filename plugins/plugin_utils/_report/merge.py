@@ -10,12 +10,13 @@ from collections.abc import Sequence
 from itertools import zip_longest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import is_dry
 
 
-def merge(reports: Sequence[Facts]) -> Facts:
+def merge(reports: Sequence[Report]) -> Report:
     """Return one report. A node in several reports gets its latest result; a dry run never replaces a real one."""
     _require_all_slices(reports)
     ordered = sorted(reports, key=lambda report: (not is_dry(report["run"]), report["run"]["ended"] or 0))
@@ -63,7 +64,7 @@ def _node(node: Facts, dry: bool) -> Facts:
 
 def _run(runs: Sequence[Facts]) -> Facts:
     return {
-        **{key: _joined(runs, key, ", ") for key in ("id", "controller", "user", "collection_version", "path")},
+        **{key: _joined(runs, key) for key in ("id", "controller", "user", "collection_version", "path")},
         "started": min((run["started"] for run in runs if run["started"]), default=None),
         "ended": max((run["ended"] for run in runs if run["ended"]), default=None),
         "plan_only": all(map(is_dry, runs)),
@@ -75,7 +76,7 @@ def _plan(plans: Sequence[Facts]) -> Facts | None:
         return None
     if len({plan["direction"] for plan in plans}) > 1:
         raise FleetError(
-            f"The reports are of different operations: {_joined(plans, 'direction', ', ')}",
+            f"The reports are of different operations: {_joined(plans, 'direction')}",
             remedy="merge each kind separately",
         )
     verdicts = {plan["verdict"] for plan in plans}
@@ -83,7 +84,7 @@ def _plan(plans: Sequence[Facts]) -> Facts | None:
     return {
         **plans[0],
         **{key: [entry for plan in plans for entry in plan[key]] for key in ("nodes", "findings")},
-        "path": _joined(plans, "path", ", "),
+        "path": _joined(plans, "path"),
         "waves": [[name for wave in parallel for name in wave] for parallel in waves],
         "notes": list(dict.fromkeys(note for plan in plans for note in plan["notes"])),
         "verdict": next((verdict for verdict in ("go", "refused", "nothing") if verdict in verdicts), None),
@@ -91,5 +92,5 @@ def _plan(plans: Sequence[Facts]) -> Facts | None:
     }
 
 
-def _joined(records: Sequence[Facts], key: str, separator: str) -> str:
-    return separator.join(dict.fromkeys(record[key] for record in records if record[key]))
+def _joined(records: Sequence[Facts], key: str) -> str:
+    return ", ".join(dict.fromkeys(record[key] for record in records if record[key]))

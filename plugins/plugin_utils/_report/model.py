@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The report as data: what report.json holds, and what the page, the Markdown and the JUnit file are drawn from."""
+"""Builds the content of report.json, from which the other formats are rendered."""
 
 from __future__ import annotations
 
@@ -13,13 +13,15 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import shape
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import normalize
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.advice import advice
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts, plain, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
     STATUSES,
+    derive_status,
     is_dry,
-    judge,
     last_phase,
     phase_status,
 )
@@ -27,39 +29,27 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict im
 
 SCHEMA = 1
 
-# What is reported of a node as it was given.
-_EVIDENCE = (
-    "outcome",
-    "fingerprint",
-    "upgrade_fingerprint",
-    "backup",
-    "rollback_package",
-    "config",
-    "swap",
-    "timeline",
-)
 
-
-def build(run: Any, plan: Any, nodes: Any) -> Facts:
-    """Return the report of a run: judged, sorted, and free of secrets. It never fails on what is missing."""
-    given = without_secrets(plain({"run": run, "plan": plan, "nodes": nodes}))
-    the_run: Facts = shape.read_run(given["run"]) or shape.read_run({"id": None})
-    the_plan: Facts | None = shape.read_plan(given["plan"])
-    judged = _nodes(the_run, the_plan, shape.read_nodes(given["nodes"]))
+def build(run: Any, plan: Any, nodes: Any) -> Report:
+    """Return the report of a run, with secrets masked. Any input may be missing."""
+    given = without_secrets(to_builtin({"run": run, "plan": plan, "nodes": nodes}))
+    the_run: Facts = normalize.read_run(given["run"]) or normalize.read_run({"id": None})
+    the_plan: Facts | None = normalize.read_plan(given["plan"])
+    results = _nodes(the_run, the_plan, normalize.read_nodes(given["nodes"]))
     return {
         "schema": SCHEMA,
-        "ok": is_ok(the_plan, judged),
-        "verdict": verdict(the_run, the_plan, judged),
+        "ok": is_ok(the_plan, results),
+        "verdict": verdict(the_run, the_plan, results),
         "run": {**the_run, "seconds": _between(the_run["started"], the_run["ended"])},
-        "totals": _totals(judged),
-        "next": advice(the_run, the_plan, judged),
-        "nodes": judged,
+        "totals": _totals(results),
+        "next": advice(the_run, the_plan, results),
+        "nodes": results,
         "plan": the_plan,
     }
 
 
-def load(text: str, origin: str) -> Facts:
-    """Return the report that report.json holds; origin is the file's name, for the message when it is none."""
+def load(text: str, origin: str) -> Report:
+    """Parse a report.json. origin names the file in errors."""
     try:
         saved = json.loads(text)
     except (ValueError, RecursionError) as error:
@@ -80,12 +70,12 @@ def _between(started: float | None, ended: float | None) -> float | None:
     return None if started is None or ended is None else max(0.0, ended - started)
 
 
-def _nodes(run: Facts, plan: Facts | None, found: Sequence[Facts]) -> list[Facts]:
-    """Return the nodes of the plan and those beyond it, each with its judgement, the worst first, else in the plan's order."""
+def _nodes(run: Facts, plan: Facts | None, found: Sequence[dict[str, Any]]) -> list[NodeReport]:
+    """Return all planned or reported nodes, worst status first, then in plan order."""
     rows = {row["name"]: row for row in (plan["nodes"] if plan else [])}
     facts = {node["name"]: node for node in found if node["name"]}
-    unheard = shape.read_nodes([{"name": name} for name in rows if name and name not in facts])
-    facts.update({node["name"]: node for node in unheard})
+    unreported = normalize.read_nodes([{"name": name} for name in rows if name and name not in facts])
+    facts.update({node["name"]: node for node in unreported})
     waves = {name: number for number, wave in enumerate(plan["waves"] if plan else [], 1) for name in wave}
     names = [name for name in dict.fromkeys([*rows, *facts]) if name]
     for node in facts.values():
@@ -97,18 +87,18 @@ def _nodes(run: Facts, plan: Facts | None, found: Sequence[Facts]) -> list[Facts
     for name, row in rows.items():
         postponed = name and (facts[name]["outcome"] or {}).get("status") == "later"
         clusters.setdefault(row["cluster"], []).append({**row, "state": "later"} if postponed else row)
-    judged = []
+    results = []
     for name in names:
         row = {**rows.get(name, {}), "wave": waves.get(name)}
         # Each node sees only its own findings and cluster, which keeps the cost linear.
         own = plan and {**plan, "findings": findings.get(name, []), "nodes": clusters.get(row.get("cluster"), [])}
-        judged.append(_node(facts[name], row, run, own))
-    return sorted(judged, key=lambda node: STATUSES.index(node["status"]))
+        results.append(_node(facts[name], row, run, own))
+    return sorted(results, key=lambda node: STATUSES.index(node["status"]))
 
 
-def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> Facts:
-    """Return one node: what is known of it, what was planned for it, and what became of it."""
-    status, reason = judge(node, row, plan, is_dry(run))
+def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport:
+    """Combine a node's evidence, plan entry and status."""
+    status, reason = derive_status(node, row, plan, is_dry(run))
     outcome, swap = node["outcome"] or {}, node["swap"] or {}
     downtime = outcome.get("downtime")
     return {
@@ -127,20 +117,27 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> Facts:
         "reason": reason,
         "downtime": downtime if downtime is not None else swap.get("downtime"),
         "data": coverage(node["fingerprint"]),
-        **{key: node[key] for key in _EVIDENCE},
+        "outcome": node["outcome"],
+        "fingerprint": node["fingerprint"],
+        "upgrade_fingerprint": node["upgrade_fingerprint"],
+        "backup": node["backup"],
+        "rollback_package": node["rollback_package"],
+        "config": node["config"],
+        "swap": node["swap"],
+        "timeline": node["timeline"],
         "findings": _findings(node, plan),
     }
 
 
 def _findings(node: Facts, plan: Facts | None) -> list[Facts]:
-    """Return the findings on a node, once each; the plan's come first, as they know which were accepted."""
+    """Return a node's distinct findings. The plan's take precedence, because they record acceptance."""
     of_plan = [finding for finding in (plan["findings"] if plan else []) if finding["node"] == node["name"]]
     unique = {(finding["id"], finding["message"]): finding for finding in reversed([*of_plan, *node["findings"]])}
     return [{key: entry for key, entry in finding.items() if key != "node"} for finding in reversed(unique.values())]
 
 
-def _totals(nodes: Sequence[Facts]) -> Facts:
-    """Return what there is to count: nodes by status, and the downtimes of those that had one."""
+def _totals(nodes: Sequence[NodeReport]) -> Facts:
+    """Count the nodes by status, and sum their downtime."""
     by_status = Counter(node["status"] for node in nodes)
     downtimes = [node["downtime"] for node in nodes if node["downtime"] is not None]
     return {

@@ -2,18 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What became of a node, judged from evidence alone: what is not proved is not done."""
+"""Derives a node's status from evidence. An unverified node is never done."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, depth, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 GOOD = ("done", "nothing")
 WAITING = ("planned", "later", "waiting")
-# The worst first: the order in which a report shows nodes.
+# In report order, worst first.
 BAD = (
     "rollback_failed",
     "failed",
@@ -27,17 +27,17 @@ BAD = (
 )
 STATUSES = (*BAD, *WAITING, *GOOD)
 
-# A phase from which on a node is no longer what it was.
+# A node that entered one of these phases counts as changed.
 _CHANGING = ("upgrade", "verify", "rollback")
 
 
 def is_dry(run: Facts) -> bool:
-    """Say whether the run was meant to change nothing."""
+    """Return whether the run was in check mode or plan only."""
     return bool(run["check"] or run["plan_only"])
 
 
-def goes_back(plan: Facts | None) -> bool:
-    """Say whether a run takes nodes back to an earlier release; one without a plan counts as an upgrade."""
+def is_rollback(plan: Facts | None) -> bool:
+    """Return whether the run is a rollback or recovery. A run without a plan counts as an upgrade."""
     return plan is not None and plan["direction"] != "upgrade"
 
 
@@ -52,12 +52,12 @@ def missed_deadline(node: Facts) -> bool:
 
 
 def was_changed(node: Facts) -> bool:
-    """Say whether the run got as far as changing a node."""
+    """Return whether the run started to change a node."""
     return any(entry["phase"] in _CHANGING and entry["status"] != "skipped" for entry in node["timeline"])
 
 
 def phase_status(entry: Facts) -> str:
-    """Return how a phase ended: ok, failed, skipped or unfinished. A word that is not known is no success."""
+    """Return ok, failed, skipped or unfinished. An unrecognized status counts as failed."""
     status: str | None = entry["status"]
     if status in ("failed", "skipped", "unfinished"):
         return status
@@ -66,8 +66,8 @@ def phase_status(entry: Facts) -> str:
     return "ok" if status == "ok" else "failed"
 
 
-def was_left_ready(node: Facts) -> bool:
-    """Say whether the last thing heard of a node is that it was made ready: it answered, and nothing was done to it."""
+def _was_only_staged(node: Facts) -> bool:
+    """Return whether successful staging was the node's last phase."""
     entered = [entry for entry in node["timeline"] if entry["status"] != "skipped"]
     return bool(entered) and entered[-1]["phase"] == "stage" and entered[-1]["status"] == "ok"
 
@@ -77,36 +77,35 @@ def last_phase(node: Facts) -> str | None:
     return next((entry["phase"] for entry in reversed(node["timeline"]) if entry["status"] != "skipped"), None)
 
 
-def judge(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[str, str | None]:
-    """Return a node's status and the reason for it, as a sentence where there is one.
-
-    planned is the plan's row of the node, empty when there is none.
-    """
+def derive_status(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[str, str | None]:
+    """Return a node's status and reason. planned is its plan entry, which may be empty."""
     outcome = node["outcome"] or {"status": None, "reason": None}
     status, reason = outcome["status"], outcome["reason"]
     if not status:
         return _unreported(node, planned, plan, dry)
     if status not in STATUSES:
         return "unknown", f"The outcome '{status}' is not recognized"
-    doubt = (
-        _against_comparison(node, status, plan) or _doubt(node, status, dry) or _uncompared(node, status, planned, plan)
+    override = (
+        _check_comparison(node, status, plan)
+        or _check_timeline(node, status, dry)
+        or _require_comparison(node, status, planned, plan)
     )
-    return doubt or (status, reason or planned.get("reason"))
+    return override or (status, reason or planned.get("reason"))
 
 
-def _against_comparison(node: Facts, status: str, plan: Facts | None) -> tuple[str, str] | None:
+def _check_comparison(node: Facts, status: str, plan: Facts | None) -> tuple[str, str] | None:
     """Overrule a good outcome whose comparison is partial or differs. In a cluster, the comparison arrives after the outcome."""
     record = node["fingerprint"]
     if status not in (*GOOD, "waiting") or coverage(record) == "not_compared" or not objection(record):
         return None
-    if status == "done" and goes_back(plan):
+    if status == "done" and is_rollback(plan):
         return "rollback_unverified", objection(record)
     if record["differences"] and not record["differences_accepted"]:
         return "failed", f"The data differs: {record['differences'][0]}"
     return "unverified", objection(record)
 
 
-def _uncompared(node: Facts, status: str, planned: Facts, plan: Facts | None) -> tuple[str, str] | None:
+def _require_comparison(node: Facts, status: str, planned: Facts, plan: Facts | None) -> tuple[str, str] | None:
     """Overrule "done" for a node that was changed and never compared."""
     if status != "done" or coverage(node["fingerprint"]) != "not_compared":
         return None
@@ -116,35 +115,35 @@ def _uncompared(node: Facts, status: str, planned: Facts, plan: Facts | None) ->
     if any(one["id"] == "verification-deferred" for one in node["findings"]):
         return "waiting", "The data is not verified yet; finish with a run on the whole cluster"
     hint = " A cluster's data is compared once all of its nodes run the same version." if len(peers) > 1 else ""
-    return "rollback_unverified" if goes_back(plan) else "unverified", objection(node["fingerprint"]) + hint
+    return "rollback_unverified" if is_rollback(plan) else "unverified", objection(node["fingerprint"]) + hint
 
 
-def _doubt(node: Facts, status: str, dry: bool) -> tuple[str, str] | None:
-    """Return what a good outcome has to become when the node's own evidence does not bear it out."""
+def _check_timeline(node: Facts, status: str, dry: bool) -> tuple[str, str] | None:
+    """Overrule a successful outcome that the node's timeline does not support."""
     if status not in GOOD:
         return None
-    for phase, said in (("verify", "verification"), ("rollback", "rollback")):
+    for phase, label in (("verify", "verification"), ("rollback", "rollback")):
         last = _last(node, phase)
         if last and last["status"] != "ok":
-            return "failed", f"Its {said} did not succeed: {last['detail'] or 'no details were reported'}"
+            return "failed", f"Its {label} did not succeed: {last['detail'] or 'no details were reported'}"
     if status == "nothing" and not _last(node, "verify") and node["outcome"]["phase"] != "verify" and not dry:
         return "unknown", "No change was needed, but the node was not verified"
     return None
 
 
 def _last(node: Facts, phase: str) -> Facts | None:
-    """Return the last time that a node was in a phase."""
+    """Return the node's latest timeline entry for a phase."""
     entered = [entry for entry in node["timeline"] if entry["phase"] == phase and entry["status"] != "skipped"]
     return entered[-1] if entered else None
 
 
 def stops(finding: Facts) -> bool:
-    """Say whether a finding keeps the run from going on."""
+    """Return whether a finding stops the run."""
     return finding["severity"] in ("error", "blocker") and not finding["accepted"]
 
 
 def _unreported(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[str, str | None]:
-    """Judge a node that no outcome was reported for: the run's last word on it decides, and silence is never success."""
+    """Derive the status of a node without an outcome from the plan and its timeline."""
     state = planned.get("state")
     if state in ("refused", "later"):
         return state, planned["reason"]
@@ -161,13 +160,13 @@ def _unreported(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> t
         return ("planned" if state == "upgrade" else "nothing"), planned["reason"]
     if state is None:
         return "unknown", "It is not part of the plan"
-    if was_left_ready(node):
+    if _was_only_staged(node):
         return "held", "It was staged, but not started"
     phase = last_phase(node)
     seen = f"No outcome was reported; the last phase seen was {phase}" if phase else "The node reported no result"
     return "unknown", seen
 
 
-def is_whole(node: Facts) -> bool:
+def is_fully_verified(node: Facts) -> bool:
     """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
     return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")

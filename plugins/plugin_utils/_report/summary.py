@@ -2,29 +2,30 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the terminal shows at the end of a run: the verdict, a small table, and where the rest is."""
+"""Formats the terminal summary: the verdict, a table of nodes and the report's path."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, stops
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import PARTIAL_PREFIX
 
 _HEAD = ("node", "from", "to", "status", "downtime", "data")
 
-# More rows than this are not read in a terminal. What went wrong is always shown.
-_MOST = 30
+# Only successful nodes are ever omitted.
+_MAX_ROWS = 30
 
 
-def summary(report: Facts, page: str | None, plan_shown: bool = False) -> str:
-    """Return the summary; page is the path of report.html, None where it was not written."""
+def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
+    """Return the summary. page is the path of report.html, or None in check mode."""
     nodes = report["nodes"]
     bad = [node for node in nodes if node["status"] not in GOOD]
-    shown = nodes[: max(_MOST, len(bad))]
+    shown = nodes[: max(_MAX_ROWS, len(bad))]
     findings = list(filter(stops, report["plan"]["findings"])) if plan_shown and report["plan"] else []
     printed = {split_remedy(one["message"])[0]: one["id"] for one in findings}
     verdict = report["verdict"]
@@ -34,11 +35,11 @@ def summary(report: Facts, page: str | None, plan_shown: bool = False) -> str:
     if shown:
         lines += ["", *_table([_HEAD, *(_row(node) for node in shown)])]
     if len(nodes) > len(shown):
-        lines.append(f"and {words.amount(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
+        lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
     return "\n".join([*lines, "", f"Report: {page}" if page else "No report was written (check mode)."])
 
 
-def _errors(report: Facts, printed: Container[str]) -> Iterator[str]:
+def _errors(report: Report, printed: Container[str]) -> Iterator[str]:
     """Yield each error and remedy that is in neither the verdict nor the printed plan."""
     plan = report["plan"]
     errors: dict[str, list[str]] = {plan["verdict_reason"] or "": []} if plan and plan["verdict"] == "refused" else {}
@@ -50,20 +51,20 @@ def _errors(report: Facts, printed: Container[str]) -> Iterator[str]:
         if description in printed:
             continue
         if names and PARTIAL_PREFIX.sub("", description) not in report["verdict"]:
-            yield f"  {words.names(names)}: {error}"
+            yield f"  {fmt.names(names)}: {error}"
         elif remedy:
             yield f"  What to do: {remedy}."
 
 
-def _row(node: Facts) -> Sequence[str]:
-    status = words.STATUS_WORDS[node["status"]]
+def _row(node: NodeReport) -> Sequence[str]:
+    status = fmt.STATUS_LABELS[node["status"]]
     return (
         node["name"],
         node["from"] or "–",
         node["to"] or "–",
         status,
-        words.seconds(node["downtime"]),
-        words.data(node),
+        fmt.seconds(node["downtime"]),
+        fmt.data(node),
     )
 
 

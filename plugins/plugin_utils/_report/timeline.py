@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The timeline as inline SVG: a row for each node, a bar for each phase, the downtime on top, waves behind.
+"""Renders the timeline as inline SVG: a row per node, a bar per phase, with downtime and waves.
 
-It is drawn twice from one geometry, wide for a screen and paper, narrow for a phone, so that text is never scaled beyond reading.
-Colors are classes of the page's style sheet.
+A wide and a narrow layout keep the text legible on any screen. Colors come from the page's style sheet.
 """
 
 from __future__ import annotations
@@ -16,11 +15,13 @@ from itertools import groupby
 
 from markupsafe import Markup
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import HOOKS, PHASES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS, PHASES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
 
-# Distances between ticks that people can count in, in seconds.
+# Tick intervals in seconds.
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)
 
 # Phases that belong to a node's wave; the earlier ones are done for all nodes together.
@@ -29,7 +30,7 @@ _WAVE_PHASES = (*PHASES[PHASES.index("backup") :], *HOOKS)
 
 @dataclasses.dataclass(frozen=True)
 class Geometry:
-    """Where things are, in SVG units. A label above its bar needs no column of its own."""
+    """A layout in SVG units."""
 
     name: str
     width: float
@@ -42,7 +43,7 @@ class Geometry:
 
     @property
     def plot(self) -> float:
-        """Return the width of the part where bars are."""
+        """Return the width of the plot area."""
         return self.width - self.left - self.right
 
 
@@ -62,7 +63,7 @@ class Axis:
     geometry: Geometry
 
     def x(self, moment: float) -> float:
-        """Return where a point in time is."""
+        """Return the coordinate of a timestamp."""
         share = (moment - self.start) / (self.end - self.start)
         return self.geometry.left + self.geometry.plot * min(max(share, 0.0), 1.0)
 
@@ -74,18 +75,18 @@ class Axis:
         )
 
 
-def timeline(report: Facts, geometry: Geometry) -> Markup:
+def timeline(report: Report, geometry: Geometry) -> Markup:
     """Return the drawing, or nothing when no phase of any node was timed."""
     nodes = sorted(
         (node for node in report["nodes"] if timed(node)),
-        key=lambda node: (not node["wave"], node["wave"], known_since(timed(node)[0])),
+        key=lambda node: (not node["wave"], node["wave"], start_time(timed(node)[0])),
     )
     if not nodes:
         return Markup("")
     axis = Axis(*_span(report, nodes), geometry)
     height = _TOP + geometry.row * len(nodes) + 6
     parts = [*_waves(nodes, axis, height), *_ticks(axis, height)]
-    parts += [_row(node, axis, _TOP + geometry.row * place) for place, node in enumerate(nodes)]
+    parts += [_row(node, axis, _TOP + geometry.row * index) for index, node in enumerate(nodes)]
     return Markup(
         '<svg class="timeline {name}" viewBox="0 0 {width:.0f} {height:.0f}" role="img" aria-labelledby="tl-{name} td-{name}">'
         '<title id="tl-{name}">Timeline of the run</title><desc id="td-{name}">{desc}</desc>{body}</svg>'
@@ -103,19 +104,19 @@ def style(phase: str | None) -> str:
     return "hook" if phase in HOOKS else str(phase) if phase in PHASES else "other"
 
 
-def timed(node: Facts) -> list[Facts]:
-    """Return the phases of a node of which a start or an end is known."""
+def timed(node: NodeReport) -> list[Facts]:
+    """Return a node's phases that have a start or end time."""
     return [entry for entry in node["timeline"] if entry["started"] is not None or entry["ended"] is not None]
 
 
-def known_since(entry: Facts) -> float:
-    """Return when a phase began; where only its end is known, that."""
+def start_time(entry: Facts) -> float:
+    """Return a phase's start time, or its end time if the start is unknown."""
     return float(entry["ended"] if entry["started"] is None else entry["started"])
 
 
-def _span(report: Facts, nodes: Sequence[Facts]) -> tuple[float, float]:
-    """Return when the drawing begins and ends: with the first and last thing known of any node."""
-    starts = [known_since(entry) for node in nodes for entry in timed(node)]
+def _span(report: Report, nodes: Sequence[NodeReport]) -> tuple[float, float]:
+    """Return the first and last timestamp of the timeline."""
+    starts = [start_time(entry) for node in nodes for entry in timed(node)]
     ends = [entry["ended"] for node in nodes for entry in timed(node) if entry["ended"] is not None]
     start = min(starts)
     unfinished = any(entry["ended"] is None for node in nodes for entry in timed(node))
@@ -123,25 +124,25 @@ def _span(report: Facts, nodes: Sequence[Facts]) -> tuple[float, float]:
     return start, max(end, start + 0.1)
 
 
-def _description(nodes: Sequence[Facts], axis: Axis) -> str:
-    """Say in words what the drawing shows, for those who do not see it."""
-    said = [
-        f"{node['name']}: {words.STATUS_WORDS[node['status']]}, down for {words.seconds(node['downtime'])}"
+def _description(nodes: Sequence[NodeReport], axis: Axis) -> str:
+    """Describe the timeline for screen readers."""
+    rows = [
+        f"{node['name']}: {fmt.STATUS_LABELS[node['status']]}, down for {fmt.seconds(node['downtime'])}"
         for node in nodes
     ]
     return (
-        f"{words.amount(len(nodes), 'node')} over {words.seconds(axis.end - axis.start)}, from {words.moment(axis.start)}. "
-        f"{'; '.join(said)}. The phases are in the details of each node."
+        f"{plural(len(nodes), 'node')} over {fmt.seconds(axis.end - axis.start)}, from {fmt.timestamp(axis.start)}. "
+        f"{'; '.join(rows)}. The phases are in the details of each node."
     )
 
 
-def _waves(nodes: Sequence[Facts], axis: Axis, height: float) -> list[Markup]:
-    """Return a band for each wave, from the first to the last thing done in it."""
+def _waves(nodes: Sequence[NodeReport], axis: Axis, height: float) -> list[Markup]:
+    """Return a band for each wave, spanning its phases."""
     bands = []
     for wave, members in groupby(nodes, key=lambda node: node["wave"]):
         phases = [entry for node in members for entry in timed(node) if entry["phase"] in _WAVE_PHASES]
         if wave and phases:
-            left = axis.x(min(known_since(entry) for entry in phases))
+            left = axis.x(min(start_time(entry) for entry in phases))
             right = axis.x(max(_end(entry, axis) for entry in phases))
             bands.append(_band(wave, left, max(right - left, 2), height))
     return bands
@@ -166,27 +167,27 @@ def _band(wave: int, left: float, width: float, height: float) -> Markup:
 def _ticks(axis: Axis, height: float) -> list[Markup]:
     number = int((axis.end - axis.start) / axis.step + 1e-9)
     return [
-        _tick(axis.x(axis.start + place * axis.step), place * axis.step, place == 0, height)
-        for place in range(number + 1)
+        _tick(axis.x(axis.start + index * axis.step), index * axis.step, index == 0, height)
+        for index in range(number + 1)
     ]
 
 
 def _tick(x: float, elapsed: float, first: bool, height: float) -> Markup:
-    label = "0" if first else f"{elapsed:.1f} s" if elapsed < 1 else words.span(elapsed)
+    label = "0" if first else f"{elapsed:.1f} s" if elapsed < 1 else fmt.span(elapsed)
     return Markup(
         '<g class="tick"><line x1="{x:.1f}" x2="{x:.1f}" y1="38" y2="{bottom:.1f}"/>'
         '<text x="{x:.1f}" y="33" text-anchor="{anchor}">{label}</text></g>'
     ).format(x=x, bottom=height - 4, anchor="start" if first else "middle", label=label)
 
 
-def _row(node: Facts, axis: Axis, top: float) -> Markup:
+def _row(node: NodeReport, axis: Axis, top: float) -> Markup:
     """Return a node's name, its bars and its downtime."""
     geometry = axis.geometry
     y = top + (22 if geometry.label_above else (geometry.row - _BAR) / 2)
     text = top + 15 if geometry.label_above else y + 10
-    bars = Markup("").join([*(_phase(entry, axis, y) for entry in _ordered(node)), _downtime(node, axis, y)])
-    label = words.shortened(node["name"], geometry.letters)
-    down = f"{words.seconds(node['downtime'])} down" if node["downtime"] is not None else ""
+    bars = Markup("").join([*(_phase(entry, axis, y) for entry in _entered(node)), _downtime(node, axis, y)])
+    label = fmt.shortened(node["name"], geometry.letters)
+    down = f"{fmt.seconds(node['downtime'])} down" if node["downtime"] is not None else ""
     return Markup(
         '<g class="row"><line class="rule" x1="0" x2="{width:.0f}" y1="{rule:.1f}" y2="{rule:.1f}"/>'
         '<g class="tone-{tone}"><title>{full}: {word}</title><circle cx="6" cy="{dot:.1f}" r="4"/>'
@@ -198,26 +199,26 @@ def _row(node: Facts, axis: Axis, top: float) -> Markup:
         dot=text - 4,
         text=text,
         right=geometry.width - 2,
-        tone=words.tone(node["status"]),
+        tone=fmt.tone(node["status"]),
         full=node["name"],
-        word=words.STATUS_WORDS[node["status"]],
+        word=fmt.STATUS_LABELS[node["status"]],
         label=label,
         bars=bars,
         down=down,
     )
 
 
-def _ordered(node: Facts) -> list[Facts]:
+def _entered(node: NodeReport) -> list[Facts]:
     return [entry for entry in timed(node) if entry["status"] != "skipped"]
 
 
 def _end(entry: Facts, axis: Axis) -> float:
-    """Return when a phase ended; one that never did is open until the end of what is known."""
+    """Return a phase's end time. An unfinished phase extends to the end of the axis."""
     return axis.end if entry["ended"] is None else float(entry["ended"])
 
 
 def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
-    left = axis.x(known_since(entry))
+    left = axis.x(start_time(entry))
     width = max(axis.x(_end(entry, axis)) - left, 2.0)
     state = {"unfinished": "open", "failed": "bad"}.get(entry["status"], "fine")
     cross = (
@@ -230,8 +231,8 @@ def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
         '<rect class="ph-{phase}" x="{x:.1f}" y="{y:.1f}" width="{w:.1f}" height="{h}" rx="2"/>{cross}</g>'
     ).format(
         state=state,
-        name=words.phase(entry["phase"]),
-        took=words.took(entry),
+        name=fmt.phase(entry["phase"]),
+        took=fmt.phase_duration(entry),
         status=entry["status"],
         detail=f" – {entry['detail']}" if entry["detail"] else "",
         phase=style(entry["phase"]),
@@ -243,45 +244,44 @@ def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
     )
 
 
-def outages(node: Facts) -> list[tuple[float, float]]:
-    """Return when a node's service stopped and for how long: each "stop" of its swap, or the downtime before the swap's end.
+def outages(node: NodeReport) -> list[tuple[float, float]]:
+    """Return the start and duration of each outage.
 
-    A swap and the rollback that followed it are two outages, which the one number of the downtime does not tell apart: each is
-    taken to last until its last step ended.
+    An upgrade and its rollback share one downtime figure, so with several stops each outage lasts until its last step ends.
     """
     swap = node["swap"] or {"steps": [], "downtime": None}
     steps = [step for step in swap["steps"] if step["started"] is not None and step["status"] != "skipped"]
     down = swap["downtime"] if swap["downtime"] is not None else node["downtime"]
-    stops = [place for place, step in enumerate(steps) if (step["name"] or "").startswith("stop")]
+    stops = [index for index, step in enumerate(steps) if (step["name"] or "").startswith("stop")]
     if len(stops) > 1:
-        lasts = [*(place - 1 for place in stops[1:]), len(steps) - 1]
+        lasts = [*(index - 1 for index in stops[1:]), len(steps) - 1]
         return [
-            (steps[stop]["started"], _ends(steps[last]) - steps[stop]["started"])
+            (steps[stop]["started"], _step_end(steps[last]) - steps[stop]["started"])
             for stop, last in zip(stops, lasts, strict=True)
         ]
     if not steps or not down:
         return []
-    return [(steps[stops[0]]["started"] if stops else _ends(steps[-1]) - down, down)]
+    return [(steps[stops[0]]["started"] if stops else _step_end(steps[-1]) - down, down)]
 
 
-def _ends(step: Facts) -> float:
+def _step_end(step: Facts) -> float:
     return float(step["started"] + (step["seconds"] or 0.0))
 
 
-def _downtime(node: Facts, axis: Axis, y: float) -> Markup:
-    """Return the marks of the downtime: an upright where it began, to be seen however short it was, and a line below the bars."""
+def _downtime(node: NodeReport, axis: Axis, y: float) -> Markup:
+    """Mark each outage with a horizontal line, and a vertical one that keeps short outages visible."""
     return Markup("").join(_outage(since, took, axis, y) for since, took in outages(node))
 
 
 def _outage(since: float, took: float, axis: Axis, y: float) -> Markup:
     left = axis.x(since)
     return Markup(
-        '<g class="down"><title>not serving for {took} from {clock} UTC</title>'
+        '<g class="down"><title>down for {took} from {clock} UTC</title>'
         '<rect x="{x:.1f}" y="{top:.1f}" width="2.5" height="{h}" rx="1"/>'
         '<rect x="{x:.1f}" y="{under:.1f}" width="{w:.1f}" height="3.5" rx="1"/></g>'
     ).format(
-        took=words.seconds(took),
-        clock=words.clock(since),
+        took=fmt.seconds(took),
+        clock=fmt.clock(since),
         x=left,
         top=y - 4,
         h=_BAR + 8,

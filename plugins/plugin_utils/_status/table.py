@@ -10,7 +10,7 @@ import textwrap
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.words import size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")

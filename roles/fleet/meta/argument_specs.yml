@@ -1,15 +1,14 @@
 ---
 argument_specs:
   wish:
-    short_description: Note what is wanted of a node, and forget what an earlier run found
+    short_description: Collect a node's settings and reset the facts of earlier runs
     description:
-      - Connects to nothing. Sets C(fleet_wish).
+      - Sets C(fleet_wish) without connecting to the node.
     author: dbfleet contributors
     options: &options
       fleet_direction:
         description:
-          - V(upgrade) takes nodes to their target. V(recover) undoes a change that a dead run left half-way, and frees its locks.
-            V(rollback) takes nodes back to the release before their last upgrade. Set by the playbook.
+          - Set by the playbook. V(recover) undoes an interrupted change and releases its locks. V(rollback) undoes the last upgrade.
         type: str
         choices: [upgrade, recover, rollback, status]
         default: upgrade
@@ -17,7 +16,7 @@ argument_specs:
         description: The role that upgrades the nodes, or C(auto) to choose it by what is installed. Set by the playbook.
         type: str
       fleet_hosts:
-        description: Pattern of the hosts to upgrade. The playbook names the group that it takes by default.
+        description: Host pattern, set with C(-e). Defaults to the playbook's group.
         type: str
       fleet_target_version:
         description: The version to upgrade to, such as C(1.8.10). Defaults to the package's version; required with C(repository).
@@ -48,34 +47,34 @@ argument_specs:
         elements: str
         default: []
       fleet_cluster:
-        description: Host variable. The cluster that the node belongs to. Two nodes of a cluster are never upgraded at once.
+        description: The node's cluster. Its nodes are upgraded one at a time, unless the path requires a full stop.
         type: str
         default: The host is its own cluster
       fleet_rank:
-        description: Host variable. Nodes of a cluster are upgraded in the order of their ranks, lower first.
+        description: The node's position in its cluster's upgrade order, lowest first.
         type: int
         default: 0
       fleet_accept:
-        description: Ids of findings of severity C(blocker) that are accepted. Recorded in the report.
+        description: Ids of the blockers to accept. The report lists them.
         type: list
         elements: str
         default: []
       fleet_rollback:
-        description: What happens to a node whose upgrade fails. C(manual) leaves it as it stands and says where that is.
+        description: V(auto) rolls back a node whose upgrade fails. V(manual) leaves it for inspection and reports its state.
         type: str
         choices: [auto, manual]
         default: auto
       fleet_canary:
         description:
-          - Number of nodes in the first wave. When it is not 0, no other node starts before all of them have proved themselves done.
+          - The size of a first wave that must succeed before any other node starts. 0 disables it.
         type: int
         default: 0
       fleet_wave_limit:
-        description: The largest number of nodes that are upgraded at once. 0 means one node of every cluster.
+        description: The maximum number of nodes in a wave; 0 means no limit. A cluster that changes as a whole is never split.
         type: int
         default: 10
       fleet_pause_after:
-        description: Number of the wave after which the run ends on purpose. The other nodes keep their release. 0 means never.
+        description: End the run after this wave, and postpone the remaining nodes. 0 disables the pause.
         type: int
         default: 0
       fleet_plan:
@@ -83,15 +82,15 @@ argument_specs:
         type: str
         default: ""
       fleet_plan_only:
-        description: End after the plan was made and saved.
+        description: Stop after saving the plan.
         type: bool
         default: false
       fleet_report_dir: &report_dir
-        description: Folder on the controller for plan.json, report.json, report.md, report.html and junit.xml.
+        description: The controller's directory for plan.json and the report.
         type: str
-        default: fleet-report in the current folder
+        default: fleet-report in the working directory
       fleet_cache_dir:
-        description: Folder on the controller for downloaded packages, and for what was read of any.
+        description: The controller's directory for downloaded packages and cached package metadata.
         type: str
         default: ~/.cache/dbfleet
       fleet_instance:
@@ -100,7 +99,7 @@ argument_specs:
         type: str
         default: ""
       fleet_state_dir:
-        description: Folder on the node for the lock, the journal, staged packages and copies. Only root can read it.
+        description: The node's directory for the lock, journal, staged packages and backups. Only root can read it.
         type: path
         default: /var/lib/dbfleet
       fleet_verify_level:
@@ -109,15 +108,15 @@ argument_specs:
         choices: [metadata, series, points]
         default: points
       fleet_swap_timeout:
-        description: Upper limit in seconds for the change of a node, from its start to its end.
+        description: Seconds to wait for a node's version swap. The swap continues on the node after a timeout.
         type: int
         default: 3600
       fleet_reconnect_timeout:
-        description: How long in seconds a lost connection to a node is tried again while it is being changed.
+        description: Seconds to retry a lost connection while a node is being changed.
         type: int
         default: 300
       fleet_break_lock:
-        description: Take a node's lock from a run of another controller that gave no sign of its end. Only when that run is dead for sure.
+        description: Take over a lock held by another controller. Use it only if that run has certainly ended.
         type: bool
         default: false
       fleet_cluster_members:
@@ -166,71 +165,71 @@ argument_specs:
     author: dbfleet contributors
     options: *options
   ask:
-    short_description: Read the packages that the run is asked to install (on the controller)
+    short_description: Start a run (on the controller)
     description:
-      - Begins a run. Reads every package that a host asks for on the controller and refuses a wrong one before any node is contacted.
+      - Runs C(start) and writes a provisional report. Invalid input fails the run before any node is contacted.
     author: dbfleet contributors
     options: *options
   detect:
     author: dbfleet contributors
-    short_description: Reach a node, detect what runs there, run all checks
+    short_description: Detect a node's installation and run the preflight checks
     description:
       - Changes nothing. Sets C(fleet_node) and C(fleet_findings), or C(fleet_unreachable).
     options: *options
   plan:
     author: dbfleet contributors
-    short_description: Plan the run from what was detected (on the controller)
+    short_description: Plan the run (on the controller)
     description:
-      - Shows the plan and every finding of every node, saves plan.json, and ends the run if there is a blocker.
+      - Prints the plan and findings, saves plan.json, and fails if the plan is refused.
     options: *options
   stage:
     author: dbfleet contributors
     short_description: Lock a node and stage everything that its upgrade needs
     description:
-      - Changes nothing but the state directory. A node that runs the target already is verified instead.
+      - Changes only the state directory, and sets C(fleet_ready). A node that already runs the target is verified instead.
     options: *options
   installer:
     author: dbfleet contributors
-    short_description: Put a product's own installer into a node's state directory
+    short_description: Stage a product's installer
     description:
-      - For the roles of paths. Sets C(fleet_installer) to its path.
+      - For path roles. Sets C(fleet_installer) to its path.
     options:
       fleet_packages:
-        description: What was read of the packages that the node asked for; C(new) is the installer.
+        description: Results of M(dbfleet.upgrade.fleet_package); C(new) is the installer.
         type: dict
       fleet_state_dir:
-        description: Folder on the node for state, packages and copies.
+        description: The node's state directory.
         type: path
         default: /var/lib/dbfleet
   installable:
     author: dbfleet contributors
     short_description: Check whether the package of the new version can be installed
     description:
-      - For the roles of paths. Adds to C(fleet_findings), and notes in C(fleet_displaced) the packages that have to go for the new one.
+      - For path roles. Adds to C(fleet_findings), and lists the packages that must be removed in C(fleet_displaced).
     options:
       fleet_offer:
         description: The package, as M(dbfleet.upgrade.fleet_package) or M(dbfleet.upgrade.node_package_info) describes it.
         type: dict
         required: true
       fleet_replaced:
-        description: Files that are replaced with the change, beside the configuration files of the package.
+        description: Files that the change replaces, in addition to the package's configuration files.
         type: list
         elements: path
         default: []
       fleet_resumes:
-        description: Whether the installation may have begun already; then its traces are no findings.
+        description: Whether an interrupted installation is being resumed. Its leftovers then cause no findings.
         type: bool
         default: false
   packages:
     author: dbfleet contributors
-    short_description: Put the packages of the new and the old version into a node's state directory and prove them
+    short_description: Stage and verify the target and rollback packages
     description:
-      - For the roles of paths. Sets C(fleet_new_package) and C(fleet_old_package), results of M(dbfleet.upgrade.node_package).
-      - The old one stays empty where the finding C(rollback-none) was accepted.
-      - Sets C(fleet_displaced_packages), those of C(fleet_displaced) as M(dbfleet.upgrade.node_swap) wants them.
+      - For path roles. Sets C(fleet_new_package) and C(fleet_old_package), results of M(dbfleet.upgrade.node_package).
+      - C(fleet_old_package) is empty if C(rollback-none) was accepted.
+      - Stages the packages in C(fleet_displaced), and sets C(fleet_displaced_packages) for M(dbfleet.upgrade.node_swap).
     options:
       fleet_change:
-        description: What is changed.
+        description: The package change.
         type: dict
         required: true
         options:
@@ -239,50 +238,50 @@ argument_specs:
             type: str
             required: true
           from:
-            description: The release that runs.
+            description: The installed version.
             type: str
             required: true
           sha256:
-            description: SHA-256 that a repository's package of the new version has to have, empty for any.
+            description: Required SHA-256 of a target package from a repository. Empty for any.
             type: str
             required: true
       fleet_packages:
-        description: What was read of the packages that the node asked for, C(new) and C(old), each empty to look for it on the node.
+        description: Results of M(dbfleet.upgrade.fleet_package) as C(new) and C(old). An empty one is looked up on the node.
         type: dict
       fleet_target_version:
         description: The new version.
         type: str
       fleet_state_dir:
-        description: Folder on the node for state, packages and copies.
+        description: The node's state directory.
         type: path
         default: /var/lib/dbfleet
   together:
     author: dbfleet contributors
-    short_description: Go on only with all nodes that change at once
+    short_description: Synchronize the nodes that change together
     description:
-      - For the roles of paths. Fails on every node that changes at once with one that did not come as far.
+      - For path roles. Fails on all of these nodes unless each has reached O(fleet_step).
     options:
       fleet_step:
-        description: How far all of them have to be; one of the words that the role has put into C(fleet_steps).
+        description: The step that every node must have recorded in C(fleet_steps).
         type: str
         required: true
   queue:
     author: dbfleet contributors
     short_description: Queue the waves if every node is ready (on the controller)
     description:
-      - Upgrades nothing if any planned node could not be made ready.
+      - Queues nothing if staging failed on any planned node.
     options: *options
   upgrade:
     author: dbfleet contributors
-    short_description: Take a node through backup, upgrade and verification
+    short_description: Back up, upgrade and verify a node, or roll it back
     description:
-      - Starts only if every node that must come before has proved itself done. Goes back to the old version on failure.
+      - Starts only after the node's predecessors succeeded. Rolls back on failure. Sets C(fleet_outcome).
     options: *options
   release:
     author: dbfleet contributors
-    short_description: Give the lock of a node back
+    short_description: Release a node's lock
     description:
-      - Frees the lock if this run holds it.
+      - Does nothing unless this run holds the lock.
     options: *options
   report:
     author: dbfleet contributors
@@ -292,7 +291,7 @@ argument_specs:
     options: *options
   rewrite:
     author: dbfleet contributors
-    short_description: Write the pages of an earlier run's report again (on the controller)
+    short_description: Render an earlier report again, or merge reports (on the controller)
     description:
       - Reads report.json in O(fleet_report_dir) and writes report.html, report.md and junit.xml beside it.
     options:

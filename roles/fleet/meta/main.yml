@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: dbfleet contributors
-  description: The engine of every upgrade - detect, check, plan, lock, stage, upgrade wave by wave, report
+  description: Plans, runs and reports rolling upgrades of a database fleet
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -7,5 +7,5 @@
 
 - name: Fail the verification if the hook failed on a node that changed together with this one
   ansible.builtin.fail:
-    msg: "{{ fleet_outcome.reason | default('The after_node hook failed on another node of the cluster.') }}"
+    msg: The after_node hook failed{{ '' if fleet_hooks_failed else ' on another node of the cluster' }}.
   when: __fleet_plan | dbfleet.upgrade.fleet('turn', inventory_hostname) | map('extract', hostvars, 'fleet_hooks_failed') | flatten | length > 0

@@ -33,7 +33,7 @@ RESPONSES = {
     "/unsized.deb": "\r\n" + "x" * 200,
 }
 
-# A connection that nothing is asked of.
+# An unused connection.
 CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
 
 

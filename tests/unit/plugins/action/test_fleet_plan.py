@@ -17,12 +17,12 @@ from ansible.playbook.task import Task
 
 from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan
 
-# A connection that nothing is asked of.
+# An unused connection.
 CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
 
 
 class Name(str):
-    """A string as ansible-core hands them over: of a class of its own."""
+    """A str subclass, as ansible-core passes them."""
 
     __slots__ = ()
 
@@ -67,7 +67,7 @@ def test_the_plan_is_shown_written_and_returned(tmp_path: Path, capsys: pytest.C
     assert [path.name for path in dest.parent.iterdir()] == ["plan.json"]
 
 
-def test_the_answer_is_plain() -> None:
+def test_the_result_has_builtin_types() -> None:
     first = run(node("a"))["plan"]["nodes"][0]
     assert type(first["name"]) is type(first["from"]) is str
 
@@ -77,7 +77,7 @@ def test_nothing_is_written_in_check_mode(tmp_path: Path) -> None:
     assert not list(tmp_path.iterdir())
 
 
-def test_a_refusal_is_an_answer_and_no_failure(tmp_path: Path) -> None:
+def test_a_refusal_does_not_fail_the_task(tmp_path: Path) -> None:
     result = run(node("a", version="0.8.3"), dest=str(tmp_path / "plan.json"))
     assert not result.get("failed")
     assert (result["verdict"], result["plan"]["waves"]) == ("refused", [])
@@ -118,7 +118,7 @@ def test_a_saved_plan_that_cannot_be_read_is_a_failure(tmp_path: Path, content: 
     assert "What to do: " in result["msg"]
 
 
-def test_a_folder_that_cannot_be_written_is_a_failure(tmp_path: Path) -> None:
+def test_a_directory_that_cannot_be_written_is_a_failure(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     result = run(node("a"), dest=str(tmp_path / "file" / "plan.json"))
     assert result["failed"]
@@ -126,17 +126,17 @@ def test_a_folder_that_cannot_be_written_is_a_failure(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("target", ["", "newest"])
-def test_a_target_that_is_none_goes_nowhere(target: str) -> None:
+def test_an_invalid_target_is_refused(target: str) -> None:
     assert run(node("a", target_version=target))["verdict"] == "refused"
 
 
-def test_nodes_that_make_no_sense_are_a_failure() -> None:
+def test_invalid_nodes_fail() -> None:
     result = run(node("a"), node("a"))
     assert result["failed"]
     assert "given twice" in result["msg"]
 
 
 @pytest.mark.parametrize("options", [{"canary": "many"}, {"direction": "sideways"}, {"colour": "red"}])
-def test_options_that_are_none_are_refused(options: dict[str, Any]) -> None:
+def test_invalid_options_fail(options: dict[str, Any]) -> None:
     with pytest.raises(AnsibleActionFail):
         run(node("a"), options=options)

@@ -16,14 +16,14 @@ from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.playbook.task import Task
 
 from ansible_collections.dbfleet.upgrade.plugins.action import fleet_report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import origin
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import run_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.summary import summary
 
 FIXTURES = Path(__file__).parents[3] / "fixtures" / "report"
 FILES = ["junit.xml", "report.html", "report.json", "report.md"]
 
-# A connection that nothing is asked of.
+# An unused connection.
 CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir=None))
 
 
@@ -64,7 +64,7 @@ def test_a_bad_run_is_no_failure_of_the_task(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("arguments", [{}, {"run": "", "plan": "", "nodes": ""}, {"nodes": [{"name": "a"}]}])
-def test_nothing_is_known(tmp_path: Path, arguments: dict[str, Any]) -> None:
+def test_empty_input(tmp_path: Path, arguments: dict[str, Any]) -> None:
     assert run(dest=str(tmp_path), **arguments)["ok"] is False
     assert sorted(path.name for path in tmp_path.iterdir()) == FILES
 
@@ -92,7 +92,7 @@ def test_written_elsewhere(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("text", [None, "no report"])
-def test_what_is_no_report(tmp_path: Path, text: str | None) -> None:
+def test_an_invalid_source(tmp_path: Path, text: str | None) -> None:
     source = tmp_path / "report.json"
     if text:
         source.write_text(text, encoding="utf-8")
@@ -101,7 +101,7 @@ def test_what_is_no_report(tmp_path: Path, text: str | None) -> None:
     assert str(source) in result["msg"] and "What to do" in result["msg"]
 
 
-def test_where_nothing_can_be_written(tmp_path: Path) -> None:
+def test_an_unwritable_directory(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("", encoding="utf-8")
     result = run(dest=str(tmp_path / "file" / "reports"), **given("green"))
     assert result["failed"]
@@ -139,7 +139,7 @@ def test_what_the_run_leaves_out_is_filled_in(tmp_path: Path) -> None:
 )
 def test_the_version_of_the_collection(tmp_path: Path, name: str, text: str, version: str | None) -> None:
     (tmp_path / name).write_text(text, encoding="utf-8")
-    assert origin.completed({}, 1.0, tmp_path).get("collection_version") == version
+    assert run_info.with_defaults({}, 1.0, tmp_path).get("collection_version") == version
 
 
 @pytest.mark.parametrize(
@@ -149,7 +149,7 @@ def test_the_version_of_the_collection(tmp_path: Path, name: str, text: str, ver
         (40, 40, "and 10 nodes more, done or with nothing to do"),
     ],
 )
-def test_the_terminal_shows_all_that_went_wrong_and_some_that_did_not(bad: int, shown: int, rest: str) -> None:
+def test_the_summary_omits_only_successful_nodes(bad: int, shown: int, rest: str) -> None:
     names = [f"n{number:02}" for number in range(50)]
     plan = {"verdict": "go", "nodes": [{"name": name, "state": "upgrade"} for name in names]}
     nodes = [

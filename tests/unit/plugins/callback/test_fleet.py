@@ -68,7 +68,7 @@ def run(folder: Path, playbook: str, *options: str, terminal: bool = False) -> s
 
 
 @pytest.mark.parametrize("terminal", [False, True])
-def test_what_matters_is_shown_and_the_users_own_plays_as_ever(tmp_path: Path, terminal: bool) -> None:
+def test_compact_output_leaves_user_plays_unchanged(tmp_path: Path, terminal: bool) -> None:
     said = run(tmp_path, PLAYBOOK, terminal=terminal)
     assert "TASK [A task of the user] ***" in said and '"msg": "hello"' in said and "PLAY RECAP" in said
     assert said.count("TASK [") == 1
@@ -76,12 +76,12 @@ def test_what_matters_is_shown_and_the_users_own_plays_as_ever(tmp_path: Path, t
     assert said.count(SENTENCE) == 1
 
 
-def test_the_verdict_is_the_last_word(tmp_path: Path) -> None:
+def test_the_verdict_is_printed_last(tmp_path: Path) -> None:
     said = run(tmp_path, "- import_playbook: dbfleet.upgrade.influxdb")
     assert "PLAY" not in said and said.rstrip().endswith("report.html")
 
 
-def test_who_asks_for_more_gets_all(tmp_path: Path) -> None:
+def test_verbose_mode_shows_all_tasks(tmp_path: Path) -> None:
     said = run(tmp_path, "- import_playbook: dbfleet.upgrade.influxdb", "-v")
     assert "TASK [dbfleet.upgrade.fleet : Read the package]" in said and "PLAY RECAP" in said
 

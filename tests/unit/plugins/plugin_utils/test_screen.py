@@ -44,7 +44,7 @@ def test_lines_stay_below_what_is_printed(terminal: Terminal) -> None:
     screen.enter("influx1", "backup")
     screen.enter("influx2", "stage")
     now[0] += 7
-    screen.tell("influx1", "Count what the node holds")
+    screen.update("influx1", "Count what the node holds")
     with screen.above():
         terminal.write("a line\n")
     assert terminal.seen() == [
@@ -59,7 +59,7 @@ def test_lines_stay_below_what_is_printed(terminal: Terminal) -> None:
 
 
 def test_a_node_without_a_phase_has_no_line(terminal: Terminal) -> None:
-    Screen(terminal).tell("localhost", "Plan")
+    Screen(terminal).update("localhost", "Plan")
     assert terminal.getvalue() == ""
 
 

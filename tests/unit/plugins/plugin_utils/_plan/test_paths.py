@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The table of paths: every pair of releases has an answer, and the answers agree with one another."""
+"""The table of paths: every version pair resolves, and the results are consistent."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve impo
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
-# What a release in the world may be. The table lists series only, so each series is here with its first and a later release.
+# The first and a later version of each series.
 _WRITTEN = {
     "influxdb": (
         "0.7.0 0.7.3 0.8.0 0.8.1 0.8.2 0.8.3 0.8.4 0.8.8 0.8.9 0.9.0 0.9.6 0.10.0 0.10.3 0.11.0 0.11.1 0.12.0 0.12.2 0.13.0 "
@@ -93,7 +93,7 @@ def check_refusal(found: Refusal) -> None:
 
 
 @pytest.mark.parametrize("role", NAMES)
-def test_every_pair_has_one_answer(role: str) -> None:
+def test_every_version_pair_resolves(role: str) -> None:
     for product, start, target in PAIRS:
         found = resolve(product, start, target, role)
         if isinstance(found, Refusal):
@@ -105,7 +105,7 @@ def test_every_pair_has_one_answer(role: str) -> None:
             assert isinstance(found, Nothing)
 
 
-def test_a_release_that_runs_already_needs_nothing() -> None:
+def test_the_installed_version_needs_no_path() -> None:
     for product, start, target in KNOWN_PAIRS:
         at_target = not older(start, target) and not older(target, start)
         assert isinstance(resolve(product, start, target), Nothing) is at_target, (product, start, target)
@@ -118,7 +118,7 @@ def test_paths_lead_forward() -> None:
             assert older(start, target), (found.id, start, target)
 
 
-def test_a_node_on_the_way_takes_the_same_path() -> None:
+def test_an_intermediate_version_has_the_same_path() -> None:
     for product, releases in RELEASES.items():
         for first, between, last in itertools.combinations(releases, 3):
             found = resolve(product, first, last)
@@ -134,17 +134,17 @@ def test_a_node_on_the_way_takes_the_same_path() -> None:
 
 
 @pytest.mark.parametrize("start", ["1.6.7~rc0", "1.6.7~rc0-1+b13", "1.7.11rc0", "1.1.1+dfsg1-4"])
-def test_a_candidate_for_a_correction_is_upgraded_as_its_series_is(start: str) -> None:
+def test_a_patch_candidate_has_the_path_of_its_series(start: str) -> None:
     assert resolve("influxdb", start, "1.8.10") == resolve("influxdb", "1.6.6", "1.8.10")
     assert resolve("influxdb", "1.7.11rc0", "1.7.11") == resolve("influxdb", "1.7.10", "1.7.11")
 
 
-def test_releases_of_a_series_share_their_path() -> None:
+def test_versions_of_a_series_share_their_path() -> None:
     assert resolve("influxdb", "1.3.0", "1.4.0") == resolve("influxdb", "1.3.9", "1.4.99")
 
 
 @pytest.mark.parametrize("path", PATHS, ids=[path.id for path in PATHS])
-def test_every_row_is_reached_and_its_best_target_is_one(path: Path) -> None:
+def test_every_row_is_reachable_and_covers_its_best_target(path: Path) -> None:
     releases = RELEASES[path.product]
     assert any(resolve(path.product, start, path.best, path.id) == path for start in releases)
 
@@ -217,7 +217,7 @@ def test_paths(product: str, start: str, target: str, expected: str) -> None:
         ("influxdb", "1.12.4", "1.8.11-c1.2.0", "influxdb_to_enterprise", "influxdb_to_enterprise"),
     ],
 )
-def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str, role: str, expected: str) -> None:
+def test_paths_selected_by_name(product: str, start: str, target: str, role: str, expected: str) -> None:
     found = resolve(product, start, target, role)
     assert isinstance(found, Path), found
     assert found.id == expected
@@ -232,14 +232,14 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
         ("couchdb", "3.4.3", "3.3.3", "older", "replicate"),
         ("influxdb", "0.8.3", "0.9.6", "storage, the API and the query language", "0.8.9 exists for that export only"),
         ("influxdb", "0.8.9", "1.4.3", "storage, the API and the query language", "0.8.9"),
-        ("influxdb", "0.7.3", "1.4.3", "no later version reads", "Bring 0.7 to 0.8.3 first"),
+        ("influxdb", "0.7.3", "1.4.3", "no later version reads", "Upgrade 0.7 to 0.8.3 first"),
         ("influxdb", "0.7.3", "0.8.8", "0.8.4 and later can no longer read", "Choose 0.8.3"),
         ("influxdb", "0.7.3", "0.8.0", "influxdata/influxdb#868", "Choose 0.8.3"),
         ("influxdb", "0.7.0", "0.7.3", "two versions of 0.7", "0.8.3"),
         ("influxdb", "0.8.1", "0.8.3", "to one before 0.8.4", "0.8.8"),
         ("influxdb", "0.8.3", "0.8.9", "for the export to 0.9 only", "0.8.8"),
         ("influxdb", "0.9.6", "1.4.3", "no upgrade path from 0.9", "0.10.3"),
-        ("influxdb", "0.10.3", "0.13.0", "straight to 1.x", "from 1.0 to 1.8"),
+        ("influxdb", "0.10.3", "0.13.0", "directly to 1.x", "from 1.0 to 1.8"),
         ("influxdb", "0.11.1", "1.12.4", "after 1.8", "1.8.10 first"),
         ("influxdb", "0.12.2", "0.13.0", "before 1.0", "from 1.0"),
         ("influxdb", "1.8.10", "2.7.1", "another product", "1.12"),
@@ -250,16 +250,16 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
         ("influxdb", "0.6.5", "0.8.3", "does not know", "0.7"),
         ("influxdb", "1.3.9", "1.4.0rc1", "release candidate", "Choose the release, 1.4.0"),
         ("influxdb", "1.3.9", "1.7.11rc0", "release candidate", "Choose the release, 1.7.11"),
-        ("influxdb", "1.4.0~rc1", "1.8.10", "installed, 1.4.0rc1, is a release candidate", "export"),
+        ("influxdb", "1.4.0~rc1", "1.8.10", "installed version, 1.4.0rc1, is a release candidate", "export"),
         (
             "influxdb",
             "1.9.0~n201912030800",
             "1.11.8",
-            "installed, 1.9.0n201912030800, is a release candidate",
+            "installed version, 1.9.0n201912030800, is a release candidate",
             "export",
         ),
         ("influxdb", "1.3.9", "1.4", "'1.4', which is not a full version", "1.4.3"),
-        ("influxdb", "", "1.4.3", "installed is ''", "Check what is installed"),
+        ("influxdb", "", "1.4.3", "installed version is ''", "Check what is installed"),
         (
             "influxdb",
             "1.8.10",
@@ -288,8 +288,8 @@ def test_paths_that_are_asked_for_by_name(product: str, start: str, target: str,
         ("cloudant", "1.1.0", "3.5.1", "cloudant_to_new_cluster", "Run the playbook cloudant_to_new_cluster.yml"),
         ("couchdb", "1.7.2", "3.3.3", "cannot be upgraded in place", "cloudant_to_new_cluster.yml"),
         ("couchdb", "3.3.3", "4.0.0", "does not know", "3.5"),
-        ("mysql", "5.7.0", "8.0.0", "mysql is not one", "influxdb, influxdb_enterprise"),
-        ("", "1.3.9", "1.4.3", "(none)", "known products"),
+        ("mysql", "5.7.0", "8.0.0", "mysql is not supported", "influxdb, influxdb_enterprise"),
+        ("", "1.3.9", "1.4.3", "(none)", "supported products"),
     ],
 )
 def test_refusals(product: str, start: str, target: str, reason: str, remedy: str) -> None:
@@ -317,7 +317,7 @@ def test_a_pinned_path_takes_nothing_else() -> None:
     assert "no upgrade path" in refusal("influxdb", "1.3.9", "1.4.3", "influxdb_legacy").reason
 
 
-def test_what_cannot_be_undone_says_why() -> None:
+def test_one_way_paths_have_a_reason() -> None:
     one_way = {path.id for path in PATHS if path.one_way}
     assert one_way == {"cloudant_db", "cloudant_lb"}
 
@@ -332,7 +332,7 @@ def test_what_cannot_be_undone_says_why() -> None:
         ("1.8.10", "1.12.4", ["large jump", "compact the series files"]),
     ],
 )
-def test_notes_are_about_the_releases_on_the_way(start: str, target: str, words: list[str]) -> None:
+def test_notes_cover_the_crossed_versions(start: str, target: str, words: list[str]) -> None:
     path = resolve("influxdb", start, target)
     assert isinstance(path, Path)
     notes = path.notes_for(start, target)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan: who, in which order, and whether at all."""
+"""The planner: paths, order and verdict."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import Plan, PlannedNode, read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import matches
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import cut_waves
 
 PACKAGE = {"name": "influxdb", "version": "1.4.3", "arch": "amd64", "sha256": "ab" * 32, "size": 1000}
@@ -45,7 +45,7 @@ def found(name: str, severity: str) -> dict[str, str]:
 
 
 OF_NODES = {"target_version": "1.4.3", "package": None, "accept": []}
-"""What is wanted of each node, unless a test says otherwise; all other wishes are of the run."""
+"""The default settings of a node. All other settings belong to the run."""
 
 
 def wanted(one: Any, wishes: dict[str, Any]) -> Any:
@@ -78,7 +78,7 @@ def test_a_newer_minor_version_must_be_accepted():
 # Order.
 
 
-def test_clusters_side_by_side_and_nodes_of_a_cluster_one_after_the_other() -> None:
+def test_clusters_run_in_parallel_and_their_nodes_serially() -> None:
     made = plan(*THREE_CLUSTERS)
     assert made.waves == (("a1", "b1", "c1"), ("a2", "b2"), ("a3",))
     assert {one.name: one.after for one in made.nodes} == {
@@ -148,7 +148,7 @@ def test_a_wave_holds_ten_nodes_unless_the_user_says_otherwise() -> None:
         itertools.product([[1], [5], [3, 3, 3], [1, 1, 1, 1, 5], [4, 1, 2, 7, 1, 1], [1] * 23], [0, 1, 2, 5], [0, 1, 3])
     ),
 )
-def test_waves_keep_every_promise(sizes: list[int], limit: int, canary: int) -> None:
+def test_wave_invariants(sizes: list[int], limit: int, canary: int) -> None:
     queues = [[f"{cluster}-{number}" for number in range(size)] for cluster, size in enumerate(sizes)]
     waves = cut_waves([[[name] for name in queue] for queue in queues], limit, canary)
     flat = [name for wave in waves for name in wave]
@@ -211,7 +211,7 @@ def test_without_one_of_its_nodes_such_a_cluster_is_refused() -> None:
     assert "not possible without a2" in entry(made, "a1").reason
 
 
-def test_its_way_back_is_one_wave_too() -> None:
+def test_its_rollback_is_one_wave_too() -> None:
     last = {"id": "influxdb_legacy-0.7.3-0.8.3", "source": "0.7.3", "target": "0.8.3"}
     nodes = [node(name, "a", version="0.8.3", role="influxdb_legacy", last=last) for name in ("a1", "a2")]
     assert plan(*nodes, direction="rollback").waves == (("a1", "a2"),)
@@ -231,14 +231,12 @@ def enterprise(name: str, rank: int, last: str, **facts: Any) -> dict[str, Any]:
         ("influxdb_enterprise-1.3.9-1.8.10", (("data1",), ("meta1",), ("meta2",))),
     ],
 )
-def test_the_way_back_takes_a_cluster_at_once_where_the_old_release_does_not_read_what_the_new_one_wrote(
-    last: str, waves: Any
-) -> None:
+def test_a_cluster_with_incompatible_formats_rolls_back_at_once(last: str, waves: Any) -> None:
     nodes = [enterprise(name, rank, last) for rank, name in enumerate(("data1", "meta1", "meta2"))]
     assert plan(*nodes, direction="rollback").waves == waves
 
 
-def test_what_a_dead_run_left_is_undone_alone() -> None:
+def test_an_interrupted_node_recovers_alone() -> None:
     change = {"id": "influxdb_enterprise_1_2-1.1.5-1.2.5", "source": "1.1.5", "target": "1.2.5"}
     nodes = [
         enterprise("meta1", 0, "influxdb_enterprise_1_2-1.1.5-1.2.5"),
@@ -275,14 +273,14 @@ def test_a_node_at_the_target_is_verified_and_its_cluster_waits_for_it() -> None
     assert made.verify_only == ("a1",)
     assert made.waves == (("a2", "b1"),)
     done = entry(made, "a1")
-    assert (done.state, done.wave, done.reason) == ("nothing", 0, "It runs 1.4.3 already")
+    assert (done.state, done.wave, done.reason) == ("nothing", 0, "It already runs 1.4.3")
     assert entry(made, "a2").after == ("a1",)
 
 
 def test_a_fleet_at_the_target_has_nothing_to_do() -> None:
     made = plan(node("a", version="1.4.3"), node("b", version="1.4.3"))
     assert (made.verdict, made.waves, made.verify_only) == ("nothing", (), ("a", "b"))
-    assert made.verdict_reason == "Every node that can be reached runs 1.4.3 already."
+    assert made.verdict_reason == "Every reachable node already runs 1.4.3."
 
 
 # What stops a run.
@@ -350,7 +348,7 @@ def test_one_machine_under_two_names_is_refused() -> None:
     assert plan(*nodes[1:]).verdict == "go"
 
 
-def test_one_machine_under_two_names_does_not_go_back_twice() -> None:
+def test_one_machine_under_two_names_does_not_roll_back_twice() -> None:
     machines = {"a": "m", "b": "n", "c": "m"}
     made = back(*[node(name, version="1.4.3", machine=machine, last=LAST) for name, machine in machines.items()])
     assert made.waves == (("b",),)
@@ -387,13 +385,13 @@ def test_a_version_without_a_path_is_an_error_with_its_remedy() -> None:
     assert entry(made, "a").reason == finding.message
 
 
-def test_a_node_that_could_not_be_looked_at_has_one_error_and_not_two() -> None:
+def test_failed_detection_gives_one_error() -> None:
     made = plan(node("a", product="", version="", findings=[found("detect-failed", "error")]))
     assert ids(made) == [("a", "detect-failed", "error")]
     assert entry(made, "a").reason == "It is detect-failed"
 
 
-def test_a_node_of_which_nothing_is_known_is_refused_all_the_same() -> None:
+def test_a_node_without_facts_is_refused() -> None:
     assert ids(plan(node("a", product="", version=""))) == [("a", "version-path", "error")]
 
 
@@ -411,14 +409,14 @@ def test_a_role_that_detection_found_counts() -> None:
 
 
 @pytest.mark.parametrize(("accept", "verdict"), [([], "refused"), (["one-way"], "go")])
-def test_what_cannot_be_undone_has_to_be_accepted(accept: list[str], verdict: str) -> None:
+def test_a_one_way_path_must_be_accepted(accept: list[str], verdict: str) -> None:
     made = plan(node("a", product="cloudant", version="1.0.0.5"), target_version="1.1.0", accept=accept)
     assert made.verdict == verdict
     assert ids(made) == [("a", "one-way", "blocker")]
     assert entry(made, "a").one_way
 
 
-def test_accepting_what_is_not_there_is_no_mistake_unless_nobody_knows_the_id() -> None:
+def test_only_unknown_accepted_ids_warn() -> None:
     made = plan(node("a"), accept=["one-way", "node-unreachable", "disk-spcae"])
     assert made.verdict == "go"
     assert ids(made) == [("", "accept-unknown", "warning")]
@@ -491,7 +489,7 @@ def test_a_node_accepts_for_itself_only() -> None:
     assert made.verdict == "refused"
 
 
-# The way back.
+# Rollback.
 
 LAST = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
 
@@ -512,20 +510,20 @@ def back(*nodes: dict[str, Any], direction: str = "rollback") -> Plan:
         ("recover", {"unfinished": {**LAST, "one_way": True}}, ("upgrade", "1.3.9", "1.4.3", "influxdb-1.3.9-1.4.3")),
     ],
 )
-def test_what_is_undone(direction: str, facts: dict[str, Any], expected: tuple[str, ...]) -> None:
+def test_the_change_to_undo(direction: str, facts: dict[str, Any], expected: tuple[str, ...]) -> None:
     one = entry(back(node("a", version="1.4.3", **facts), direction=direction), "a")
     assert (one.state, one.from_version, one.to_version, one.backup_id) == expected
     assert one.one_way is facts.get("unfinished", {}).get("one_way", False)
 
 
-def test_nodes_go_back_in_waves_too() -> None:
+def test_nodes_roll_back_in_waves_too() -> None:
     made = back(*(node(name, "a", version="1.4.3", last=LAST) for name in ("a1", "a2")))
     assert (made.waves, entry(made, "a2").after) == ((("a1",), ("a2",)), ("a1",))
     assert made.verdict_reason == "2 nodes to roll back to 1.3.9 in 2 waves."
     assert made.notes == ()
 
 
-def test_of_a_cluster_with_two_releases_the_newer_goes_back() -> None:
+def test_of_a_cluster_with_two_versions_the_newer_rolls_back() -> None:
     earlier = {"id": "influxdb-1.2.4-1.3.9", "source": "1.2.4", "target": "1.3.9"}
     made = back(
         node("a1", "a", version="1.4.3", last=LAST),
@@ -539,7 +537,7 @@ def test_of_a_cluster_with_two_releases_the_newer_goes_back() -> None:
     assert entry(made, "b1").to_version == "1.2.4"
 
 
-def test_what_speaks_against_one_node_keeps_no_other_from_its_way_back() -> None:
+def test_a_blocker_does_not_stop_other_rollbacks() -> None:
     made = back(
         node("lost", reachable=False, reason="No route to host."),
         node("locked", version="1.4.3", last=LAST, findings=[found("lock-held", "error")]),
@@ -563,7 +561,7 @@ def test_what_speaks_against_one_node_keeps_no_other_from_its_way_back() -> None
         ),
     ],
 )
-def test_no_way_back_to_go(facts: dict[str, Any], verdict: str, reason: str) -> None:
+def test_no_rollback_available(facts: dict[str, Any], verdict: str, reason: str) -> None:
     made = back(node("a", **facts))
     assert (made.verdict, made.verdict_reason) == (verdict, reason)
 
@@ -595,7 +593,7 @@ def test_no_way_back_to_go(facts: dict[str, Any], verdict: str, reason: str) -> 
         ([node("a", last="influxdb-1.3.9-1.4.3")], {}, "last is 'influxdb-1.3.9-1.4.3'"),
     ],
 )
-def test_input_that_makes_no_sense_is_an_error(nodes: list[Any], wishes: dict[str, Any], expected: str) -> None:
+def test_invalid_input_is_an_error(nodes: list[Any], wishes: dict[str, Any], expected: str) -> None:
     with pytest.raises(FleetError) as caught:
         make_plan(nodes, wishes)
     assert expected in str(caught.value)
@@ -647,7 +645,7 @@ def test_the_shape_of_a_plan() -> None:
         ({"findings": [{"id": "x", "severity": "info"}]}, "accepted is None"),
     ],
 )
-def test_a_saved_plan_that_makes_no_sense_is_an_error(change: dict[str, Any], expected: str) -> None:
+def test_an_invalid_saved_plan_is_an_error(change: dict[str, Any], expected: str) -> None:
     with pytest.raises(FleetError) as caught:
         read_plan({**plan(node("a")).to_dict(), **change})
     assert expected in str(caught.value)
@@ -660,8 +658,8 @@ def changed(name: str, **facts: Any) -> list[dict[str, Any]]:
     return [{**one, **facts} if one["name"] == name else one for one in THREE_CLUSTERS]
 
 
-def test_the_same_reality_matches() -> None:
-    assert matches(SAVED, plan(*THREE_CLUSTERS, package=PACKAGE)) == []
+def test_an_unchanged_fleet_matches() -> None:
+    assert plan_differences(SAVED, plan(*THREE_CLUSTERS, package=PACKAGE)) == []
 
 
 @pytest.mark.parametrize(
@@ -669,14 +667,14 @@ def test_the_same_reality_matches() -> None:
 )
 def test_nodes_that_reached_the_target_match(done: list[str]) -> None:
     now = [{**one, "version": "1.4.3"} if one["name"] in done else one for one in THREE_CLUSTERS]
-    assert matches(SAVED, plan(*now, package=PACKAGE)) == []
+    assert plan_differences(SAVED, plan(*now, package=PACKAGE)) == []
 
 
 def test_a_pause_that_is_over_matches() -> None:
     saved = plan(*THREE_CLUSTERS, pause_after=1)
     now = [{**one, "version": "1.4.3"} if one["name"] in ("a1", "b1", "c1") else one for one in THREE_CLUSTERS]
     current = plan(*now, pause_after=1)
-    assert matches(saved, current) == []
+    assert plan_differences(saved, current) == []
     assert current.waves == (("a2", "b2"),)
 
 
@@ -687,30 +685,30 @@ def test_a_pause_that_is_over_matches() -> None:
         ([*THREE_CLUSTERS, node("d1")], {}, "d1 is in the fleet and was not in the saved plan"),
         (changed("a2", version="1.3.8"), {}, "a2 ran 1.3.9 and runs 1.3.8"),
         (changed("a2", cluster="b"), {}, "a2 was in the cluster a and is in b"),
-        (changed("a2", version="1.12.4"), {}, "a2 was to take the path influxdb, and now it is no path (refused)"),
+        (changed("a2", version="1.12.4"), {}, "a2 changed from the path influxdb to no path (refused)"),
         (
             changed("a2", reachable=False, version=""),
             {"accept": ["node-unreachable"]},
             "a2 ran 1.3.9 and runs an unknown version",
         ),
         (changed("a1", rank=5), {}, "The waves changed for a1, a2, a3"),
-        (THREE_CLUSTERS, {"target_version": "1.8.10"}, "a1 was to go to 1.4.3, and now to 1.8.10"),
-        (changed("a2", target_version="1.8.10"), {}, "a2 was to go to 1.4.3, and now to 1.8.10"),
+        (THREE_CLUSTERS, {"target_version": "1.8.10"}, "a1 changed from 1.4.3 to 1.8.10"),
+        (changed("a2", target_version="1.8.10"), {}, "a2 changed from 1.4.3 to 1.8.10"),
         (THREE_CLUSTERS, {"direction": "rollback"}, "The direction was upgrade and is rollback"),
         (
             THREE_CLUSTERS,
             {"package": {**PACKAGE, "sha256": "cd" * 32}},
-            f"a1 was to take the package with the sha256 {'ab' * 32}, and now {'cd' * 32}",
+            f"sha256 of a1 changed from {'ab' * 32} to {'cd' * 32}",
         ),
-        (THREE_CLUSTERS, {"package": None}, "and now not known"),
+        (THREE_CLUSTERS, {"package": None}, "to unknown"),
         (THREE_CLUSTERS, {"path": "influxdb"}, "The pinned path was automatic and is influxdb"),
         (THREE_CLUSTERS, {"canary": 1}, "The number of canaries was 0 and is 1"),
         (THREE_CLUSTERS, {"wave_limit": 2}, "The wave limit was 10 and is 2"),
         (THREE_CLUSTERS, {"pause_after": 1}, "The wave to pause after was 0 and is 1"),
     ],
 )
-def test_another_reality_does_not_match(nodes: list[dict[str, Any]], wishes: dict[str, Any], expected: str) -> None:
-    differences = matches(SAVED, plan(*nodes, **{"package": PACKAGE, **wishes}))
+def test_a_changed_fleet_does_not_match(nodes: list[dict[str, Any]], wishes: dict[str, Any], expected: str) -> None:
+    differences = plan_differences(SAVED, plan(*nodes, **{"package": PACKAGE, **wishes}))
     assert any(expected in difference for difference in differences), differences
 
 
@@ -719,20 +717,22 @@ def test_another_order_is_seen_where_nodes_are_done() -> None:
         {**one, "version": "1.4.3" if one["name"] == "a1" else "1.3.9", "rank": 9 if one["name"] == "a2" else 0}
         for one in THREE_CLUSTERS
     ]
-    assert matches(SAVED, plan(*now, package=PACKAGE)) == ["The order of the nodes changed for a2, a3"]
+    assert plan_differences(SAVED, plan(*now, package=PACKAGE)) == ["The order of the nodes changed for a2, a3"]
 
 
 def test_a_node_that_was_done_from_the_start_does_not_excuse_another_order() -> None:
     done, a, b = node("z", version="1.4.3"), node("a"), node("b")
-    assert matches(plan(done, a, b, wave_limit=1), plan(done, b, a, wave_limit=1)) == ["The waves changed for a, b"]
+    assert plan_differences(plan(done, a, b, wave_limit=1), plan(done, b, a, wave_limit=1)) == [
+        "The waves changed for a, b"
+    ]
 
 
 def test_a_saved_plan_that_was_refused_does_not_match() -> None:
     nodes = [node("a", findings=[found("odd", "blocker")])]
-    [difference] = matches(plan(*nodes), plan(*nodes, accept=["odd"]))
-    assert difference.startswith("The saved plan was refused itself: Preflight failed on a (odd)")
+    [difference] = plan_differences(plan(*nodes), plan(*nodes, accept=["odd"]))
+    assert difference.startswith("The saved plan was refused: Preflight failed on a (odd)")
 
 
 def test_a_node_that_was_done_and_is_not_any_more_does_not_match() -> None:
     saved = plan(node("a", version="1.4.3"), node("b"))
-    assert matches(saved, plan(node("a"), node("b")))
+    assert plan_differences(saved, plan(node("a"), node("b")))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan as people see it."""
+"""The plan's terminal output."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ node     cluster  from   to     path      wave  state
 influx1  metrics  1.4.2  1.4.3  influxdb  1     upgrade
 influx2  metrics  1.4.2  1.4.3  influxdb  2     upgrade
 solo     -        1.4.3  1.4.3  -         -     nothing
-    It runs 1.4.3 already
+    It already runs 1.4.3
 away     -        ?      1.4.3  -         -     refused
 
 Blockers: each stops the run unless its id is in fleet_accept
@@ -59,20 +59,20 @@ Blockers: each stops the run unless its id is in fleet_accept
 
 Warnings
   accept-unknown: fleet_accept names odd, but no finding has this id
-    What to do: Check the spelling, or take it out of fleet_accept
+    What to do: Check the spelling, or remove it from fleet_accept
 
 Verdict: refused. Preflight failed on influx1, influx2 (backup-port)."""
     away = {**nodes[3], "version": ""}
     assert shown(*nodes[:3], away, package=package, accept=["node-unreachable", "odd"]) == expected
 
 
-def test_the_title_of_a_mixed_fleet_names_every_release_and_package() -> None:
+def test_the_title_of_a_mixed_fleet_names_every_version_and_package() -> None:
     package = {"name": "influxdb", "version": "1.4.3", "arch": "amd64"}
     text = shown(node("a", package=package), node("b", product="couchdb", version="3.2.1", target_version="3.3.3"))
     assert text.splitlines()[0] == "Plan: upgrade to 1.4.3 (1 node) and 3.3.3 (1 node), package influxdb 1.4.3"
 
 
-def test_the_way_back_is_called_so() -> None:
+def test_rollback_labels() -> None:
     last = {"id": "influxdb-1.4.2-1.4.3", "source": "1.4.2", "target": "1.4.3"}
     text = shown(node("a", version="1.4.3", last=last), node("b", version="1.8.10"), direction="rollback")
     assert text.splitlines()[0] == "Plan: rollback to 1.4.2"
@@ -80,7 +80,7 @@ def test_the_way_back_is_called_so() -> None:
     assert text.splitlines()[-1] == "Verdict: go. 1 node to roll back to 1.4.2 in 1 wave."
 
 
-def test_what_can_only_be_finished_is_called_so() -> None:
+def test_one_way_recovery_labels() -> None:
     cut = {"id": "cloudant_db-1.0.0.5-1.1.0", "source": "1.0.0.5", "target": "1.1.0", "one_way": True}
     text = shown(node("a", product="cloudant", version="1.0.0.5", unfinished=cut), direction="recover")
     assert text.splitlines()[0] == "Plan: recovery to 1.1.0"

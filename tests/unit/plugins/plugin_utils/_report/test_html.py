@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""report.html: well-formed, self-contained, and safe whatever a host said."""
+"""report.html: well-formed, self-contained, and safe for any host output."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def test_headings_and_table_heads(parsed: Parser) -> None:
     assert parsed.all("html") == [{"lang": "en"}]
 
 
-def test_what_hosts_say_is_text() -> None:
+def test_host_output_is_escaped() -> None:
     text = page(build(**INPUTS["evil"]))
     assert len(Parser(text).all("script")) == 1
     assert "<script>alert" not in text
@@ -131,7 +131,7 @@ def test_what_hosts_say_is_text() -> None:
     assert "&lt;script&gt;alert(1)&lt;/script&gt;&#34;&#39;&amp;" in text
 
 
-def test_what_is_to_be_read() -> None:
+def test_content() -> None:
     report = build(**given("mixed"))
     parsed = Parser(page(report))
     for said in [
@@ -164,7 +164,7 @@ def test_what_is_to_be_read() -> None:
                 "1.4.3 → 1.3.9 roll back",
                 "verify only",
                 "2 nodes: counts match (values not compared)",
-                "start not known",
+                "start unknown",
                 "Time since 2018-03-20 12:00:00 UTC",
             ],
             ["pgraded", "SHA-256"],
@@ -194,13 +194,13 @@ def test_what_is_to_be_read() -> None:
         ),
     ],
 )
-def test_what_kind_of_run_it_was(name: str, said: list[str], unsaid: list[str]) -> None:
+def test_wording_by_kind_of_run(name: str, said: list[str], unsaid: list[str]) -> None:
     text = " ".join(Parser(page(build(**INPUTS[name]))).text.split())
     assert [one for one in said if one not in text] == []
     assert [one for one in unsaid if one in text] == []
 
 
-def test_those_in_trouble_are_unfolded() -> None:
+def test_failed_nodes_are_expanded() -> None:
     details = [entry for entry in Parser(page(build(**given("mixed")))).all("details") if entry.get("class") == "node"]
     assert ["open" in entry for entry in details] == [True, True, True, False, False, False, False]
 
@@ -221,7 +221,7 @@ def test_banner(name: str, word: str, tone: str) -> None:
     assert (found["word"], found["tone"]) == (word, tone)
 
 
-def test_a_rollback_alone_is_no_disaster() -> None:
+def test_an_automatic_rollback_is_a_warning() -> None:
     facts = given("green")
     facts["nodes"][1]["outcome"] = {"status": "rolled_back"}
     assert banner(build(**facts))["tone"] == "warn"

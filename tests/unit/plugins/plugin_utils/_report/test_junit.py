@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""junit.xml: well-formed for any text, and never green for a run that is not well."""
+"""junit.xml: well-formed for any text, and never green for a failed run."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def test_suites_add_up(name: str) -> None:
         ({"run": {}, "plan": {"verdict": "refused"}, "nodes": [{"name": "a"}]}, 1),
     ],
 )
-def test_the_fleet_fails_when_the_run_is_not_well(given: dict[str, Any], failures: int) -> None:
+def test_the_fleet_case_fails_with_the_run(given: dict[str, Any], failures: int) -> None:
     assert parsed(**given).get("failures") == str(failures)
 
 

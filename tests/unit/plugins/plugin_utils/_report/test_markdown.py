@@ -40,7 +40,7 @@ def test_code(text: str, expected: str) -> None:
     assert code(text) == expected
 
 
-def test_a_block_cannot_be_left() -> None:
+def test_text_cannot_close_a_code_block() -> None:
     assert block("```\nout", "diff") == "````diff\n```\nout\n````"
 
 
@@ -53,7 +53,7 @@ def test_tables_have_as_many_cells_as_heads(name: str) -> None:
         assert len({len(re.findall(r"(?<!\\)\|", line)) for line in lines}) == 1
 
 
-def test_what_is_to_be_read() -> None:
+def test_content() -> None:
     report = build(**json.loads((FIXTURES / "mixed.json").read_text(encoding="utf-8")))
     text = markdown(report)
     assert f"❌ **{escaped(report['verdict'])}**" in text
@@ -78,7 +78,7 @@ def test_what_is_to_be_read() -> None:
                 "# Rollback report",
                 "Verdict: go (2 nodes to go back to 1.3.9 in 2 waves).",
                 "- Target: InfluxDB 1.3.9",
-                "| preflight | ok | start not known |",
+                "| preflight | ok | start unknown |",
             ],
         ),
         (
@@ -100,10 +100,10 @@ def test_what_is_to_be_read() -> None:
         ),
     ],
 )
-def test_what_kind_of_run_it_was(name: str, expected: list[str]) -> None:
+def test_wording_by_kind_of_run(name: str, expected: list[str]) -> None:
     text = markdown(build(**json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8"))))
     assert [one for one in expected if one not in text] == []
 
 
-def test_nothing_known() -> None:
+def test_empty_input() -> None:
     assert markdown(build({}, {}, [])).startswith("# Upgrade report\n\n❌ **No plan could be made")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The report as data: who is judged how, when a run is well, and what the sentence and the advice say."""
+"""The report as data: statuses, verdict and advice."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def stopping(node: str, severity: str, **more: Any) -> dict[str, Any]:
     return {"node": node, "id": "odd", "severity": severity, "message": f"{node} is odd", "remedy": "Mend it", **more}
 
 
-def test_a_refused_plan_tells_the_nodes_that_stopped_it_from_those_that_wait() -> None:
+def test_a_refused_plan_distinguishes_refused_from_held_nodes() -> None:
     findings = [
         stopping("a", "error"),
         stopping("b", "blocker"),
@@ -160,7 +160,7 @@ def test_every_status_is_good_waiting_or_bad() -> None:
         ),
     ],
 )
-def test_what_can_never_be_well(the_plan: Any, nodes: list[Any], verdict: str) -> None:
+def test_runs_that_are_never_ok(the_plan: Any, nodes: list[Any], verdict: str) -> None:
     report = build(RUN, the_plan, nodes)
     assert (report["ok"], report["verdict"]) == (False, verdict)
 
@@ -273,7 +273,7 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
         ([row("a", to="")], [done()], "a runs the version planned for it and passed data verification."),
     ],
 )
-def test_a_good_verdict_claims_of_each_node_what_was_proved(rows: list[Any], nodes: list[Any], verdict: str) -> None:
+def test_a_verdict_claims_only_what_was_verified(rows: list[Any], nodes: list[Any], verdict: str) -> None:
     report = build(RUN, plan(*rows), nodes)
     assert (report["ok"], report["verdict"]) == (True, verdict)
 
@@ -357,7 +357,7 @@ def back(name: str = "a", **more: Any) -> dict[str, Any]:
         ),
     ],
 )
-def test_the_verdict_of_a_way_back(direction: str, rows: list[Any], nodes: list[Any], ok: bool, verdict: str) -> None:
+def test_the_verdict_of_a_rollback(direction: str, rows: list[Any], nodes: list[Any], ok: bool, verdict: str) -> None:
     report = build(RUN, plan(*rows, direction=direction), nodes)
     assert (report["ok"], report["verdict"]) == (ok, verdict)
 
@@ -450,7 +450,7 @@ def test_the_verdict_of_a_plan_without_some_nodes(rows: list[Any], verdict: str)
     assert (report["ok"], report["verdict"]) == (False, f"Check mode, nothing was changed: {verdict}")
 
 
-def test_what_was_done_is_said_even_of_a_run_that_was_to_do_nothing() -> None:
+def test_a_change_is_reported_even_in_a_dry_run() -> None:
     assert "a runs InfluxDB 1.4.3" in build({**RUN, "check": True}, plan(row("a")), [done()])["verdict"]
 
 
@@ -534,13 +534,13 @@ def test_the_node_that_stopped_the_own_cluster_is_named_alone() -> None:
     assert steps(report)["a"].startswith("It was not changed: b (failed) stopped the cluster c. Fix")
 
 
-def test_a_node_made_ready_waits_for_the_others() -> None:
+def test_a_staged_node_waits_for_the_others() -> None:
     the_plan = plan(row("a"), row("x", cluster="other"))
     report = build(RUN, the_plan, [{"name": "a", "timeline": STAGED}, bad("x", "refused")])
     assert steps(report)["a"].startswith("It was not changed. Fix x (refused) first.")
 
 
-def test_one_command_brings_all_lost_nodes_back_that_have_a_way_back() -> None:
+def test_one_command_recovers_all_reversible_nodes() -> None:
     lost = {"name": "b", "timeline": LOST}
     the_plan = plan(row("a"), row("b"), row("c", one_way=True), row("d"))
     told = steps(build(RUN, the_plan, [bad("a", "unreachable"), lost, {**lost, "name": "c"}, done("d")]))
@@ -564,7 +564,7 @@ def test_what_to_do_next_when_data_moves() -> None:
         (back(), "Nothing. The backups stay on the nodes", "Keep the backups"),
     ],
 )
-def test_what_to_do_next_on_a_way_back(facts: dict[str, Any], expected: str, without: str) -> None:
+def test_what_to_do_next_on_a_rollback(facts: dict[str, Any], expected: str, without: str) -> None:
     [said] = steps(build(RUN, plan(undone("a"), direction="rollback"), [facts])).values()
     assert expected in said
     assert without not in said
@@ -589,7 +589,7 @@ def test_how_a_phase_ended(entry: dict[str, Any], status: str) -> None:
     assert [phase["status"] for phase in node["timeline"]] == [status]
 
 
-def test_one_way_is_said() -> None:
+def test_one_way_is_reported() -> None:
     report = build(RUN, plan(row("a", one_way=True)), [{**bad("a", "failed"), "timeline": FAILED_VERIFY}])
     assert "because the change is one-way" in steps(report)["a"]
 
@@ -599,7 +599,7 @@ def test_nodes_with_the_same_steps_share_them() -> None:
     assert list(steps(report)) == ["a", "b, c, d"]
 
 
-def test_a_refused_plan_is_settled_as_a_whole() -> None:
+def test_a_refused_plan_has_one_list_of_remedies() -> None:
     findings = [{"node": "a", "id": "disk", "severity": "error", "message": "Full.", "remedy": "Free some."}]
     report = build(RUN, plan(row("a", "refused"), row("b"), verdict="refused", findings=findings), [])
     assert list(steps(report)) == [""]
@@ -628,7 +628,7 @@ def test_waves_and_totals() -> None:
     }
 
 
-def test_findings_of_plan_and_node_are_told_once() -> None:
+def test_findings_are_deduplicated() -> None:
     found = {"id": "x", "severity": "blocker", "message": "m", "remedy": "r"}
     the_plan = plan(row("a"), findings=[{"node": "a", **found, "accepted": True}, {"node": "b", **found}])
     [node] = build(RUN, the_plan, [done(findings=[found, {**found, "id": "y"}])])["nodes"]
@@ -675,7 +675,7 @@ def test_a_saved_report_is_read_back_unchanged(name: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["no json", "[]", '{"schema": 2}', "{}"])
-def test_what_is_no_report_is_refused(text: str) -> None:
+def test_an_invalid_report_is_refused(text: str) -> None:
     with pytest.raises(FleetError, match=r"^old\.json is no"):
         load(text, "old.json")
 

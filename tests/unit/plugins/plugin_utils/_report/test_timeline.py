@@ -54,7 +54,7 @@ def test_bars_share_one_scale(geometry: Any) -> None:
     assert boxes(drawing, "stage") == [], "what was skipped took no time"
 
 
-def test_what_cannot_be_seen_is_said() -> None:
+def test_the_description_for_screen_readers() -> None:
     drawing = ET.fromstring(timeline(report(), WIDE))
     assert drawing.get("role") == "img"
     labels = str(drawing.get("aria-labelledby")).split()
@@ -87,7 +87,7 @@ def test_a_phase_without_a_start_is_a_mark_at_its_end() -> None:
     ended = [{"phase": "preflight", "ended": 110.0, "status": "ok"}, *PHASES[2:]]
     drawing = ET.fromstring(timeline(report(timeline=ended), WIDE))
     assert boxes(drawing, "preflight") == [pytest.approx((WIDE.left, 2.0), abs=0.1)], "the drawing begins with it"
-    assert "preflight: start not known, ok" in [title.text for title in drawing.iter("title")]
+    assert "preflight: start unknown, ok" in [title.text for title in drawing.iter("title")]
 
 
 def test_waves_reach_from_their_first_to_their_last_phase() -> None:

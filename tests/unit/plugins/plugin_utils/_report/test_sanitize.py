@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What Ansible hands over becomes plain, clean and free of secrets."""
+"""Type conversion, control characters and secrets."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import clean, plain, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import clean, to_builtin, without_secrets
 
 
 class Tagged(str):
-    """A string as ansible-core 2.19 hands them over: of a class of its own."""
+    """A str subclass, as ansible-core 2.19 passes them."""
 
     __slots__ = ()
 
@@ -53,15 +53,15 @@ class Lazy(Mapping[str, Any]):
         (ValueError("an object"), "an object"),
     ],
 )
-def test_plain(value: Any, expected: Any) -> None:
-    found = plain(value)
+def test_to_builtin(value: Any, expected: Any) -> None:
+    found = to_builtin(value)
     assert found == expected
     assert type(found) is type(expected)
     json.dumps(found, allow_nan=False)
 
 
 def test_strings_of_other_classes_become_str() -> None:
-    [(key, [value])] = plain(Lazy()).items()
+    [(key, [value])] = to_builtin(Lazy()).items()
     assert (type(key), type(value)) == (str, str)
 
 

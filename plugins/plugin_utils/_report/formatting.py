@@ -2,50 +2,42 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How the report says numbers, times and states to people; the same in the page, the Markdown and the terminal."""
+"""Formats numbers, times, statuses and versions for all report formats."""
 
 from __future__ import annotations
 
 import datetime
 from collections.abc import Iterable, Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.shape import HOOKS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
 
-# More names than these are not read in a sentence.
+# The number of names to list in a sentence.
 FEW = 3
 
 TITLES = {"upgrade": "Upgrade report", "recover": "Recovery report", "rollback": "Rollback report"}
 
-STATUS_WORDS = {
-    "done": "done",
-    "nothing": "nothing to do",
-    "planned": "planned",
-    "later": "postponed",
-    "waiting": "waits for you",
-    "held": "held back",
-    "refused": "refused",
-    "rolled_back": "rolled back",
-    "unverified": "not verified",
-    "rollback_unverified": "rolled back, not verified",
-    "unreachable": "unreachable",
-    "unknown": "unknown",
-    "failed": "failed",
-    "rollback_failed": "rollback failed",
+# Label, color class and icon. Color is never the only signal.
+_STATUSES = {
+    "done": ("done", "good", "ok"),
+    "nothing": ("nothing to do", "good", "ok"),
+    "planned": ("planned", "wait", "wait"),
+    "later": ("postponed", "wait", "wait"),
+    "waiting": ("action required", "wait", "wait"),
+    "held": ("held back", "warn", "held"),
+    "refused": ("refused", "warn", "stop"),
+    "rolled_back": ("rolled back", "warn", "back"),
+    "unverified": ("not verified", "warn", "ask"),
+    "rollback_unverified": ("rolled back, not verified", "bad", "back"),
+    "unreachable": ("unreachable", "bad", "ask"),
+    "unknown": ("unknown", "bad", "ask"),
+    "failed": ("failed", "bad", "bad"),
+    "rollback_failed": ("rollback failed", "bad", "bad"),
 }
-
-_STATUS_TONES = {
-    "done": "good",
-    "nothing": "good",
-    "planned": "wait",
-    "later": "wait",
-    "waiting": "wait",
-    "held": "warn",
-    "refused": "warn",
-    "rolled_back": "warn",
-    "unverified": "warn",
-}
+STATUS_LABELS = {status: row[0] for status, row in _STATUSES.items()}
+STATUS_ICONS = {status: row[2] for status, row in _STATUSES.items()}
 
 _SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
 
@@ -53,9 +45,9 @@ CONFIG_TERMS = {
     "renamed": "Renamed",
     "dropped": "Dropped",
     "carried": "Carried",
-    "defaults": "Defaults that change",
+    "defaults": "Changed defaults",
 }
-# The products by the beginning of a path's or package's name, the more exact first.
+# Product labels by prefix of a path or package name, most specific first.
 _PRODUCTS = (
     ("influxdb_enterprise", "InfluxDB Enterprise"),
     ("influxdb_cluster", "InfluxDB Cluster"),
@@ -67,13 +59,13 @@ _PRODUCTS = (
     ("couchdb", "Apache CouchDB"),
     ("haproxy", "HAProxy"),
 )
-# Products whose way back is named after a role that serves another product too.
-_BY_PRODUCT = ("couchdb", "haproxy")
+# In a rollback, the path of these products is a role that they share with another product.
+_BY_PRODUCT = ("couchdb", "haproxy", "influxdb_cluster")
 
 
 def tone(status: str) -> str:
-    """Return the tone in which a status is shown: good, wait, warn or bad."""
-    return _STATUS_TONES.get(status, "bad")
+    """Return the color class of a status: good, wait, warn or bad."""
+    return _STATUSES[status][1]
 
 
 def phase(name: str | None) -> str:
@@ -82,61 +74,58 @@ def phase(name: str | None) -> str:
 
 
 def product(*names: str | None) -> str | None:
-    """Return the product that the first known of these names (of a path, of a package) stands for."""
+    """Return the product label of the first recognized path or package name."""
     for name in names:
-        for beginning, label in _PRODUCTS:
-            if name and name.lower().replace("-", "_").startswith(beginning):
+        for prefix, label in _PRODUCTS:
+            if name and name.lower().replace("-", "_").startswith(prefix):
                 return label
     return None
 
 
 def title(plan: Facts | None) -> str:
-    """Return what a report calls itself."""
+    """Return the report's title."""
     return TITLES[plan["direction"] if plan else "upgrade"]
 
 
-def release(node: Facts) -> str:
-    """Return the product and release that a node is to run, such as "InfluxDB 1.4.3"; empty where it is not known."""
+def target(node: Facts) -> str:
+    """Return a node's target, such as "InfluxDB 1.4.3", or "" if it is unknown."""
     leaves_cluster = node["path"] == "influxdb_to_enterprise" and "-c" in (node.get("from") or "")
-    called = (node["product"],) if node["product"] in _BY_PRODUCT or leaves_cluster else (node["path"], node["product"])
-    return " ".join(part for part in (product(*called), node["to"]) if part) if node["to"] else ""
+    candidates = (
+        (node["product"],) if node["product"] in _BY_PRODUCT or leaves_cluster else (node["path"], node["product"])
+    )
+    return " ".join(part for part in (product(*candidates), node["to"]) if part) if node["to"] else ""
 
 
-def releases(nodes: Iterable[Facts]) -> str:
-    """Return the releases that nodes are to run: a few are named, more are counted; empty where none is known."""
-    found = list(dict.fromkeys(release(node) for node in nodes if release(node)))
-    return amount(len(found), "version") if len(found) > FEW else names(found) if found else ""
+def target_versions(nodes: Iterable[Facts]) -> str:
+    """List the nodes' distinct targets, or count them if there are many."""
+    found = list(dict.fromkeys(target(node) for node in nodes if target(node)))
+    return plural(len(found), "version") if len(found) > FEW else names(found) if found else ""
 
 
 def targets(plan: Facts | None) -> str:
-    """Return the releases that a plan leads to; where it changes no node, those that its nodes run."""
+    """Return a plan's targets, or the installed versions if it changes no node."""
     nodes = plan["nodes"] if plan else []
-    return releases([node for node in nodes if node["state"] in ("upgrade", "later")] or nodes)
+    return target_versions([node for node in nodes if node["state"] in ("upgrade", "later")] or nodes)
 
 
 def packages(plan: Facts) -> list[Facts]:
-    """Return the packages of a plan as {said, sha256, nodes}, once each; nodes are the names of those it is for."""
+    """Return a plan's distinct packages as {label, sha256, nodes}."""
     found: dict[str, Facts] = {}
     for node in plan["nodes"]:
         if node["package"]:
-            entry = {"said": package(node["package"]), "sha256": node["package"]["sha256"], "nodes": []}
+            entry = {"label": package(node["package"]), "sha256": node["package"]["sha256"], "nodes": []}
             found.setdefault(repr(node["package"]), entry)["nodes"].append(node["name"])
     return list(found.values())
 
 
 def package(facts: Facts) -> str:
-    """Return what there is to say of a package on one line."""
+    """Describe a package in one line."""
     weight = size(facts["size"]) if facts["size"] is not None else None
     return " ".join(part for part in (facts["name"], facts["version"], facts["arch"], weight) if part)
 
 
-def amount(number: int, noun: str) -> str:
-    """Return "1 node", "2 nodes"."""
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"
-
-
 def seconds(value: float | None) -> str:
-    """Return a duration as precisely as somebody wants to know it."""
+    """Format a duration; longer ones get less precision."""
     if value is None:
         return "–"
     if value < 9.995:
@@ -150,13 +139,13 @@ def seconds(value: float | None) -> str:
     return f"{hours} h {minutes} min" if minutes else f"{hours} h"
 
 
-def moment(value: float | None) -> str:
-    """Return a point in time, in UTC: nodes and readers may live in different zones."""
+def timestamp(value: float | None) -> str:
+    """Format a date and time in UTC."""
     return _format(value, "%Y-%m-%d %H:%M:%S UTC")
 
 
 def clock(value: float | None) -> str:
-    """Return the time of day of a point in time, in UTC."""
+    """Format a time of day in UTC."""
     return _format(value, "%H:%M:%S")
 
 
@@ -164,11 +153,11 @@ def _format(value: float | None, form: str) -> str:
     try:
         return "–" if value is None else datetime.datetime.fromtimestamp(value, datetime.timezone.utc).strftime(form)
     except (OverflowError, ValueError, OSError):
-        return f"{value} (no time)"
+        return f"{value} (invalid time)"
 
 
 def size(value: float | None) -> str:
-    """Return a number of bytes in decimal units, as disks are sold and df -H counts."""
+    """Format a number of bytes in decimal units, like df -H."""
     if value is None:
         return "–"
     for unit in ("bytes", "kB", "MB", "GB"):
@@ -179,7 +168,7 @@ def size(value: float | None) -> str:
 
 
 def count(value: float | str | None) -> str:
-    """Return a count with its thousands apart; a share below 1 as percent."""
+    """Format a count with thousands separators, or a fraction as a percentage."""
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, float) and not value.is_integer():
@@ -194,13 +183,13 @@ def names(found: Sequence[str], most: int = FEW) -> str:
     return f"{', '.join(shown)} and {last}" if shown else last
 
 
-def sentence(text: str | None) -> str:
-    """Return a text without the full stop at its end, to be used inside another sentence."""
+def clause(text: str | None) -> str:
+    """Strip the final full stop, for use inside another sentence."""
     return (text or "").strip().rstrip(".")
 
 
 def data(node: Facts) -> str:
-    """Return in a few words what the comparison of a node's data found."""
+    """Summarize a node's data comparison."""
     # Older reports hold the upgrade's comparison where the rollback made none.
     if node["data"] == "differs" and node["status"] == "rolled_back" and objection(node["fingerprint"]):
         return summary(node["fingerprint"]).replace("differs", "differed on the new version", 1)
@@ -249,33 +238,33 @@ def compared(node: Facts) -> list[tuple[str, str, str, bool]]:
     return [(key, count(before.get(key)), count(after.get(key)), before.get(key) == after.get(key)) for key in keys]
 
 
-def took(entry: Facts) -> str:
-    """Return how long a phase took."""
+def phase_duration(entry: Facts) -> str:
+    """Format the duration of a phase."""
     if entry["status"] == "skipped" or (entry["started"] is None and entry["ended"] is None):
         return "–"
     if entry["started"] is None:
-        return "start not known"
-    return "did not end" if entry["ended"] is None else seconds(entry["ended"] - entry["started"])
+        return "start unknown"
+    return "unfinished" if entry["ended"] is None else seconds(entry["ended"] - entry["started"])
 
 
 def finding(entry: Facts) -> str:
     """Return a finding as a sentence or two."""
     accepted = ", accepted" if entry["accepted"] else ""
-    parts = [f"{entry['id']} ({entry['severity']}{accepted}): {sentence(entry['message'])}."]
+    parts = [f"{entry['id']} ({entry['severity']}{accepted}): {clause(entry['message'])}."]
     if entry["remedy"]:
-        parts.append(f"What to do: {sentence(entry['remedy'])}.")
+        parts.append(f"What to do: {clause(entry['remedy'])}.")
     return " ".join(parts)
 
 
 def span(value: float) -> str:
-    """Return a whole number of seconds for a tick: seconds, then minutes, then hours."""
+    """Format a tick label in seconds, minutes or hours."""
     if value < 60:
         return f"{value:g} s"
     return f"{value / 60:g} min" if value < 3600 or value % 3600 else f"{value / 3600:g} h"
 
 
 def shortened(text: str, letters: int) -> str:
-    """Return a text with its middle left out: host names differ at the beginning or at the end."""
+    """Elide the middle of a text, because host names differ at the start or the end."""
     if len(text) <= letters:
         return text
     head = (letters - 1) * 2 // 3

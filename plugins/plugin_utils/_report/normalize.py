@@ -2,10 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The shape of a report's run, plan and nodes: every key is there, of the type that docs/report.schema.json promises.
+"""Normalizes a report's run, plan and nodes to the keys and types of docs/report.schema.json.
 
-Hosts die half-way and templates turn numbers into strings, so anything may be missing or of another type. What cannot be read
-becomes None: never a guess, and never a reason not to write a report.
+Hosts fail midway and templates turn numbers into strings. An unusable value becomes None, so that a report is always written.
 """
 
 from __future__ import annotations
@@ -15,7 +14,8 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts, without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import without_secrets
 
 Reader = Callable[[Any], Any]
 
@@ -25,12 +25,12 @@ DIRECTIONS = ("upgrade", "recover", "rollback")
 
 
 def direction(value: Any) -> str:
-    """Read which way a run goes; what is not known is an upgrade."""
+    """Read the direction, which defaults to upgrade."""
     return value if value in DIRECTIONS else DIRECTIONS[0]
 
 
 def text(value: Any) -> str | None:
-    """Read a text; a list or dict of texts becomes one sentence."""
+    """Read a string, joining a list or dictionary."""
     if isinstance(value, (dict, list)):
         return "; ".join(texts(value)) or None
     if isinstance(value, bool):
@@ -39,17 +39,17 @@ def text(value: Any) -> str | None:
 
 
 def setting(value: Any) -> str | None:
-    """Read a setting of a configuration, {key, value, ...} or {from, to, value, ...}, the way people write it."""
+    """Format a configuration setting, given as {key, value, ...} or {from, to, value, ...}."""
     if not isinstance(value, dict) or not (value.get("key") or value.get("from")):
         return text(value)
-    place = value.get("key") or f"{value['from']} → {value.get('to')}"
-    held = "" if value.get("value") is None else f" = {json.dumps(value['value'], ensure_ascii=False)}"
-    # Only here the name of a setting and its value meet in one text.
-    return str(without_secrets(f"{place}{held}{_why(value)}"))
+    name = value.get("key") or f"{value['from']} → {value.get('to')}"
+    assignment = "" if value.get("value") is None else f" = {json.dumps(value['value'], ensure_ascii=False)}"
+    # A secret is recognizable only now that its name and value are in one string.
+    return str(without_secrets(f"{name}{assignment}{_drop_reason(value)}"))
 
 
 def changed_default(value: Any) -> str | None:
-    """Read a default that the new version has another one for, {key, old, new, release, consequence}, as a sentence."""
+    """Format a changed default, given as {key, old, new, release, consequence}."""
     if not isinstance(value, dict) or not value.get("key"):
         return text(value)
     old, new = (json.dumps(value.get(side), ensure_ascii=False) for side in ("old", "new"))
@@ -58,15 +58,15 @@ def changed_default(value: Any) -> str | None:
     return f"{value['key']}: {what}" + (f": {value['consequence']}" if value.get("consequence") else "")
 
 
-def _why(value: Facts) -> str:
-    """Say why a setting was dropped: {reason, release, default}."""
+def _drop_reason(value: Facts) -> str:
+    """Format why a setting was dropped."""
     since = f"since {value['release']}" if value.get("release") else ""
     notes = [note for note in (since, "no effect" if flag(value.get("default")) else "") if note]
     return (f": {value['reason']}" if value.get("reason") else "") + (f" ({'; '.join(notes)})" if notes else "")
 
 
 def texts(value: Any) -> list[str]:
-    """Read a list of texts; a dict becomes "key: value" texts, a single value a list of one."""
+    """Read a list of strings. A dictionary becomes "key: value" items."""
     if isinstance(value, dict):
         return [f"{key}: {text(entry)}" for key, entry in value.items() if text(entry) is not None]
     entries = [text(entry) for entry in (value if isinstance(value, list) else [value])]
@@ -74,7 +74,7 @@ def texts(value: Any) -> list[str]:
 
 
 def number(value: Any) -> float | None:
-    """Read a finite number, also out of a string."""
+    """Read a finite number or a numeric string."""
     if isinstance(value, bool) or not isinstance(value, (int, float, str)):
         return None
     try:
@@ -84,19 +84,19 @@ def number(value: Any) -> float | None:
     return found if math.isfinite(found) else None
 
 
-def whole(value: Any) -> int | None:
-    """Read an integer, also out of a string."""
+def integer(value: Any) -> int | None:
+    """Read an integer or a numeric string."""
     found = number(value)
     return None if found is None else int(found)
 
 
 def flag(value: Any) -> bool:
-    """Read a boolean, also out of a string; anything else is false."""
+    """Read a boolean or its string form. Anything else is false."""
     return value is True or (isinstance(value, str) and value.lower() in ("true", "yes", "on", "1"))
 
 
 def checks(value: Any) -> list[str]:
-    """Read how something was verified: sentences, or merely that it was. An empty list means that it was not."""
+    """Read the checks that a backup passed, given as a list or a boolean."""
     if flag(value):
         return ["verified"]
     return [] if isinstance(value, bool) or str(value).lower() in ("false", "no") else texts(value)
@@ -112,7 +112,7 @@ def counts(value: Any) -> dict[str, float | str]:
 
 
 def record(readers: Mapping[str, Reader]) -> Reader:
-    """Return a reader of a dict with exactly these keys; anything but a dict with content is None."""
+    """Return a reader that produces exactly these keys, or None for empty or invalid input."""
 
     def read(value: Any) -> Facts | None:
         if not isinstance(value, dict) or not value:
@@ -123,7 +123,7 @@ def record(readers: Mapping[str, Reader]) -> Reader:
 
 
 def rows(reader: Reader) -> Reader:
-    """Return a reader of a list; what its entries' reader does not know is left out."""
+    """Return a reader of a list that drops invalid items."""
 
     def read(value: Any) -> list[Any]:
         found = [reader(entry) for entry in (value if isinstance(value, list) else [])]
@@ -145,12 +145,12 @@ _fingerprint = {
     "partial_accepted": flag,
     "differences_accepted": flag,
 }
-_snapshot = {"path": text, "mode": text, "bytes": whole}
+_snapshot = {"path": text, "mode": text, "bytes": integer}
 _backup = {
     "kind": text,
     "path": text,
-    "bytes": whole,
-    "files": whole,
+    "bytes": integer,
+    "files": integer,
     "verified": checks,
     "snapshot": record(_snapshot),
 }
@@ -165,7 +165,7 @@ _swap_step = {"name": text, "started": number, "seconds": number, "status": text
 _swap = {"steps": rows(record(_swap_step)), "downtime": number, "outcome": text, "error": text, "notes": texts}
 _phase = {"phase": text, "started": number, "ended": number, "status": text, "detail": text}
 _outcome = {"status": text, "phase": text, "reason": text, "downtime": number, "upgrade_seconds": number}
-_package = {"name": text, "version": text, "arch": text, "sha256": text, "size": whole}
+_package = {"name": text, "version": text, "arch": text, "sha256": text, "size": integer}
 _plan_node = {
     "name": text,
     "cluster": text,
@@ -176,13 +176,13 @@ _plan_node = {
     "role": text,
     "state": text,
     "reason": text,
-    "wave": whole,
+    "wave": integer,
     "steps": rows(record({"name": text, "reversible": flag})),
     "one_way": flag,
     "moves": flag,
     "after": text,
-    "disk_needed": whole,
-    "snapshot_bytes": whole,
+    "disk_needed": integer,
+    "snapshot_bytes": integer,
     "backup_id": text,
     "package": record(_package),
 }

@@ -2,13 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How numbers and times are said."""
+"""Formatting of numbers and times."""
 
 from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import words
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import STATUSES
 
 
@@ -28,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status imp
     ],
 )
 def test_seconds(value: float | None, said: str) -> None:
-    assert words.seconds(value) == said
+    assert fmt.seconds(value) == said
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_seconds(value: float | None, said: str) -> None:
     ],
 )
 def test_size(value: float | None, said: str) -> None:
-    assert words.size(value) == said
+    assert fmt.size(value) == said
 
 
 @pytest.mark.parametrize(
@@ -52,7 +52,7 @@ def test_size(value: float | None, said: str) -> None:
     [(1000000, "1,000,000"), (7.0, "7"), (0.973, "97.3%"), (True, "yes"), ("all", "all"), (None, "–"), (2.5, "2.50")],
 )
 def test_count(value: float | str | None, said: str) -> None:
-    assert words.count(value) == said
+    assert fmt.count(value) == said
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_count(value: float | str | None, said: str) -> None:
     [(["a"], "a"), (["a", "b"], "a and b"), (["a", "b", "c"], "a, b and c"), (list("abcde"), "a, b, c and 2 more")],
 )
 def test_names(found: list[str], said: str) -> None:
-    assert words.names(found) == said
+    assert fmt.names(found) == said
 
 
 @pytest.mark.parametrize(
@@ -75,37 +75,37 @@ def test_names(found: list[str], said: str) -> None:
     ],
 )
 def test_product(names: list[str | None], label: str | None) -> None:
-    assert words.product(*names) == label
+    assert fmt.product(*names) == label
 
 
 def test_a_moment_is_in_utc() -> None:
-    assert words.moment(1521460803.2) == "2018-03-19 12:00:03 UTC"
-    assert words.clock(1521460803.2) == "12:00:03"
+    assert fmt.timestamp(1521460803.2) == "2018-03-19 12:00:03 UTC"
+    assert fmt.clock(1521460803.2) == "12:00:03"
 
 
-def test_every_status_has_a_word_and_a_tone() -> None:
-    assert set(words.STATUS_WORDS) == set(STATUSES)
-    assert {words.tone(status) for status in STATUSES} == {"good", "wait", "warn", "bad"}
+def test_every_status_has_a_label_and_a_color() -> None:
+    assert set(fmt.STATUS_LABELS) == set(STATUSES)
+    assert {fmt.tone(status) for status in STATUSES} == {"good", "wait", "warn", "bad"}
 
 
 def test_the_middle_is_left_out() -> None:
-    assert words.shortened("influx-1", 8) == "influx-1"
-    assert words.shortened("metrics-b1.rack7.berlin.example.net", 20) == "metrics-b1.r…ple.net"
-    assert len(words.shortened("x" * 50, 26)) == 26
+    assert fmt.shortened("influx-1", 8) == "influx-1"
+    assert fmt.shortened("metrics-b1.rack7.berlin.example.net", 20) == "metrics-b1.r…ple.net"
+    assert len(fmt.shortened("x" * 50, 26)) == 26
 
 
 @pytest.mark.parametrize(
     ("started", "ended", "status", "said"),
     [
         (1.0, 3.0, "ok", "2.0 s"),
-        (1.0, None, "unfinished", "did not end"),
-        (None, 3.0, "ok", "start not known"),
+        (1.0, None, "unfinished", "unfinished"),
+        (None, 3.0, "ok", "start unknown"),
         (None, None, "ok", "–"),
         (1.0, 3.0, "skipped", "–"),
     ],
 )
 def test_how_long_a_phase_took(started: float | None, ended: float | None, status: str, said: str) -> None:
-    assert words.took({"started": started, "ended": ended, "status": status}) == said
+    assert fmt.phase_duration({"started": started, "ended": ended, "status": status}) == said
 
 
 def planned(state: str, to: str | None, package: dict[str, object] | None = None) -> dict[str, object]:
@@ -124,12 +124,12 @@ def planned(state: str, to: str | None, package: dict[str, object] | None = None
         ([planned("upgrade", f"1.{number}") for number in range(4)], "4 versions"),
     ],
 )
-def test_the_releases_that_a_plan_leads_to(nodes: list[dict[str, object]], said: str) -> None:
-    assert words.targets({"nodes": nodes}) == said
-    assert words.targets(None) == ""
+def test_the_versions_that_a_plan_leads_to(nodes: list[dict[str, object]], said: str) -> None:
+    assert fmt.targets({"nodes": nodes}) == said
+    assert fmt.targets(None) == ""
 
 
-def test_each_package_is_told_once_with_its_nodes() -> None:
+def test_each_package_is_listed_once() -> None:
     amd, arm = (
         {"name": "influxdb", "version": "1.4.3", "arch": arch, "sha256": arch, "size": size}
         for arch, size in (("amd64", 21400000), ("arm64", None))
@@ -140,9 +140,9 @@ def test_each_package_is_told_once_with_its_nodes() -> None:
         planned("upgrade", "3", amd),
         planned("nothing", "4"),
     ]
-    assert words.packages({"nodes": nodes}) == [
-        {"said": "influxdb 1.4.3 amd64 21.4 MB", "sha256": "amd64", "nodes": ["1", "3"]},
-        {"said": "influxdb 1.4.3 arm64", "sha256": "arm64", "nodes": ["2"]},
+    assert fmt.packages({"nodes": nodes}) == [
+        {"label": "influxdb 1.4.3 amd64 21.4 MB", "sha256": "amd64", "nodes": ["1", "3"]},
+        {"label": "influxdb 1.4.3 arm64", "sha256": "arm64", "nodes": ["2"]},
     ]
 
 
@@ -156,5 +156,10 @@ def test_each_package_is_told_once_with_its_nodes() -> None:
         ("influxdb_to_enterprise", "influxdb", "an InfluxDB cluster 3.4.3"),
     ],
 )
-def test_a_role_that_serves_two_products_does_not_name_a_release(path: str, product: str, said: str) -> None:
-    assert words.release({"path": path, "product": product, "to": "3.4.3"}) == said
+def test_a_role_that_serves_two_products_does_not_name_a_version(path: str, product: str, said: str) -> None:
+    assert fmt.target({"path": path, "product": product, "to": "3.4.3"}) == said
+
+
+def test_a_rollback_of_influxdb_cluster_is_not_labelled_enterprise():
+    node = {"path": "influxdb_enterprise", "product": "influxdb_cluster", "to": "1.1.2"}
+    assert fmt.target(node) == "InfluxDB Cluster 1.1.2"

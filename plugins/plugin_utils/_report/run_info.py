@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where a report comes from: what the run's description leaves out and the controller knows."""
+"""Adds the controller's details to the record of a run."""
 
 from __future__ import annotations
 
@@ -13,16 +13,13 @@ import platform
 import re
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.plain import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 _GALAXY_VERSION = re.compile(r"^version:\s*[\"']?([^\s\"']+)", re.MULTILINE)
 
 
-def completed(run: Facts, now: float, root: Path) -> Facts:
-    """Return the run with its end, host, user and version of the collection, each only where it is missing.
-
-    now is the present time in epoch seconds, root the folder of the collection.
-    """
+def with_defaults(run: Facts, now: float, root: Path) -> Facts:
+    """Fill in a missing end time, host, user and collection version. root is the collection's directory."""
     known = {"ended": now, "controller": platform.node(), "user": _user(), "collection_version": _version(root)}
     return {**run, **{key: value for key, value in known.items() if run.get(key) in (None, "")}}
 

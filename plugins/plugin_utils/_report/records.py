@@ -1,0 +1,54 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The records of report.json. docs/report.schema.json describes each key."""
+
+from __future__ import annotations
+
+from typing import TypedDict
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Outcome, Verification
+
+NodeReport = TypedDict(
+    "NodeReport",
+    {
+        "name": str,
+        "cluster": str | None,
+        "from": str | None,
+        "to": str | None,
+        "path": str | None,
+        "product": str | None,
+        "wave": int | None,
+        "planned": str | None,
+        "one_way": bool,
+        "moves": bool,
+        "status": str,
+        "phase": str | None,
+        "reason": str | None,
+        "downtime": float | None,
+        "data": str,
+        "outcome": Outcome | None,
+        "fingerprint": Verification | None,
+        "upgrade_fingerprint": Verification | None,
+        "backup": Facts | None,
+        "rollback_package": Facts | None,
+        "config": Facts | None,
+        "swap": Facts | None,
+        "timeline": list[Facts],
+        "findings": list[Facts],
+    },
+)
+
+
+class Report(TypedDict):
+    """The whole file."""
+
+    schema: int
+    ok: bool
+    verdict: str
+    run: Facts
+    totals: Facts
+    next: list[Facts]
+    nodes: list[NodeReport]
+    plan: Facts | None
