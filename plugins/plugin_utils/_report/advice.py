@@ -39,7 +39,7 @@ class _Context:
         self.back = back
         changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
         lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
-        self.rollback = f"It was not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
+        self.rollback = f"Not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
         self.recover = f"To restore the old version instead: {_command('recover', lost)}"
         # By cluster; None is the whole fleet.
         self.causes: dict[str | None, list[str]] = {None: []}
@@ -134,18 +134,18 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
     if node["phase"] == "always":
         return ["Only the always hook failed. Fix it and run the same playbook again, which repeats the hook."]
     if not status.was_changed(node):
-        return ["It was not changed. Fix the cause.", AGAIN]
+        return ["Not changed. Fix the cause.", AGAIN]
     return [_not_rolled_back(node, context), _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
 
 def _not_rolled_back(node: NodeReport, context: _Context) -> str:
     if node["one_way"]:
-        return "It was not rolled back, because the change is one-way."
+        return "Not rolled back, because the change is one-way."
     return _CHECK_FIRST if context.back else context.rollback
 
 
 def _rolled_back(node: NodeReport, context: _Context) -> list[str]:
-    return [f"It serves {node['from'] or 'its old version'} again. Fix the cause.", AGAIN]
+    return [f"Serving {node['from'] or 'the old version'} again. Fix the cause.", AGAIN]
 
 
 def _unverified(node: NodeReport, context: _Context) -> list[str]:
@@ -192,12 +192,12 @@ def _held(node: NodeReport, context: _Context) -> list[str]:
     own = context.causes.get(node["cluster"]) if node["cluster"] else None
     causes = fmt.names(own or everyone or ["-"])
     if own:
-        return [f"It was not changed: {causes} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
-    return [f"It was not changed. Fix {causes} first." if everyone else "It was not changed.", AGAIN]
+        return [f"Not changed: {causes} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
+    return [f"Not changed. Fix {causes} first." if everyone else "Not changed.", AGAIN]
 
 
 def _refused(node: NodeReport, context: _Context) -> list[str]:
-    return [*(_remedies(node["findings"]) or ["It was not changed. Fix the cause."]), AGAIN]
+    return [*(_remedies(node["findings"]) or ["Not changed. Fix the cause."]), AGAIN]
 
 
 def _later(node: NodeReport, context: _Context) -> list[str]:

@@ -39,6 +39,17 @@ _STATUSES = {
 STATUS_LABELS = {status: row[0] for status, row in _STATUSES.items()}
 STATUS_ICONS = {status: row[2] for status, row in _STATUSES.items()}
 
+# The step ids are a stored format. Those not listed are readable as they are.
+_SWAP_STEPS = {
+    "look": "inspect",
+    "fresh": "check the backup",
+    "keep_files": "back up files",
+    "copy_keep": "back up directories",
+    "keep": "directories",
+    "left": "move new files aside",
+    "ready": "wait until ready",
+    "stay": "check stability",
+}
 _SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
 
 CONFIG_TERMS = {
@@ -71,6 +82,13 @@ def tone(status: str) -> str:
 def phase(name: str | None) -> str:
     """Return the label of a phase or hook."""
     return f"{name} hook" if name in HOOKS else name or "phase"
+
+
+def swap_step(name: str | None) -> str:
+    """Return the label of a step of the version swap."""
+    if name and name.startswith("undo_"):
+        return f"rollback: {swap_step(name.removeprefix('undo_'))}"
+    return _SWAP_STEPS.get(name or "", name or "step").replace("_", " ")
 
 
 def product(*names: str | None) -> str | None:
@@ -254,13 +272,6 @@ def finding(entry: Facts) -> str:
     if entry["remedy"]:
         parts.append(f"What to do: {clause(entry['remedy'])}.")
     return " ".join(parts)
-
-
-def span(value: float) -> str:
-    """Format a tick label in seconds, minutes or hours."""
-    if value < 60:
-        return f"{value:g} s"
-    return f"{value / 60:g} min" if value < 3600 or value % 3600 else f"{value / 3600:g} h"
 
 
 def shortened(text: str, letters: int) -> str:

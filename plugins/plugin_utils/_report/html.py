@@ -28,6 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status imp
     is_rollback,
     missed_deadline,
     stops,
+    was_changed,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.timeline import (
     NARROW,
@@ -128,7 +129,7 @@ def _eyebrow(report: Report) -> list[str]:
 def _tiles(report: Report) -> list[Facts]:
     """Return the four headline figures."""
     run, status = report["run"], report["totals"]["status"]
-    changed = status.get("done") or report["totals"]["longest_downtime"] is not None
+    changed = status.get("done") or report["totals"]["longest_downtime"] is not None or any(map(was_changed, report["nodes"]))
     took = {
         "term": "Duration",
         "value": fmt.seconds(run["seconds"]),
@@ -178,11 +179,11 @@ def _tiles_of_upgrade(report: Report) -> list[Facts]:
         {
             "term": "Longest downtime",
             "value": fmt.seconds(totals["longest_downtime"]),
-            "note": longest["name"] if longest else "no node was stopped",
+            "note": longest["name"] if longest else "none recorded",
         },
         {
             "term": "Data fully verified",
-            "value": f"{sum(map(is_fully_verified, done))} of {len(changed)}",
+            "value": f"{sum(map(is_fully_verified, done))} of {len(changed)}" if changed else "–",
             "note": _data_note(changed, action),
         },
     ]
@@ -305,7 +306,7 @@ def _swap_steps(node: NodeReport) -> list[Facts]:
 def _swap_step(step: Facts, start: float, total: float, shades: Markup) -> Facts:
     state = _STEP_TONES.get(step["status"], "bad")
     shown = {
-        "name": (step["name"] or "step").replace("_", " "),
+        "name": fmt.swap_step(step["name"]),
         "status": step["status"],
         "tone": state,
         "seconds": step["seconds"],
@@ -340,6 +341,7 @@ _FILTERS: dict[str, Any] = {
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,
     "timestamp": fmt.timestamp,
+    "is_in_reason": lambda text, node: text and fmt.clause(text) in (node["reason"] or ""),
     "names": fmt.names,
     "packages": fmt.packages,
     "phase": fmt.phase,

@@ -137,7 +137,7 @@ def _swap(node: NodeReport) -> str:
     if not swap or not swap["steps"]:
         return ""
     steps = [
-        f"{step['name']} {fmt.seconds(step['seconds'])}"
+        f"{fmt.swap_step(step['name'])} {fmt.seconds(step['seconds'])}"
         + ("" if step["status"] in ("ok", None) else f" ({step['status']})")
         for step in swap["steps"]
     ]

@@ -173,7 +173,7 @@ def _ticks(axis: Axis, height: float) -> list[Markup]:
 
 
 def _tick(x: float, elapsed: float, first: bool, height: float) -> Markup:
-    label = "0" if first else f"{elapsed:.1f} s" if elapsed < 1 else fmt.span(elapsed)
+    label = "0" if first else f"{elapsed:g} s" if elapsed < 60 else fmt.seconds(elapsed)
     return Markup(
         '<g class="tick"><line x1="{x:.1f}" x2="{x:.1f}" y1="38" y2="{bottom:.1f}"/>'
         '<text x="{x:.1f}" y="33" text-anchor="{anchor}">{label}</text></g>'

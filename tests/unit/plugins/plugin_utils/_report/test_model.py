@@ -487,12 +487,12 @@ def steps(report: dict[str, Any]) -> dict[str, str]:
             {"name": "a", "timeline": LOST, "backup": {"path": "/b", "verified": True}},
             "Kept on the node: the backup in /b.",
         ),
-        (bad("a", "failed", phase="backup"), "It was not changed"),
+        (bad("a", "failed", phase="backup"), "Not changed"),
         (
             {**bad("a", "failed"), "timeline": FAILED_VERIFY},
             "whether it serves. To roll back: ansible-playbook dbfleet.upgrade.rollback -e fleet_hosts=a ",
         ),
-        (bad("a", "rolled_back"), "It serves 1.3.9 again"),
+        (bad("a", "rolled_back"), "Serving 1.3.9 again"),
         (
             {
                 **bad("a", "rollback_failed"),
@@ -502,7 +502,7 @@ def steps(report: dict[str, Any]) -> dict[str, str]:
             "Kept on the node: the backup in /b (not verified) and the package of 1.3.9 in /p.deb.",
         ),
         (bad("a", "rollback_failed"), "This run recorded no backup"),
-        (bad("a", "held"), "It was not changed: b (rolled back) stopped the cluster c."),
+        (bad("a", "held"), "Not changed: b (rolled back) stopped the cluster c."),
         (bad("a", "later"), "Run the same playbook again to continue."),
         (
             {
@@ -531,13 +531,13 @@ def test_what_to_do_next(facts: dict[str, Any], expected: str) -> None:
 def test_the_node_that_stopped_the_own_cluster_is_named_alone() -> None:
     the_plan = plan(row("a"), row("b"), row("x", cluster="other"))
     report = build(RUN, the_plan, [bad("a", "held"), bad("b", "failed"), bad("x", "rolled_back")])
-    assert steps(report)["a"].startswith("It was not changed: b (failed) stopped the cluster c. Fix")
+    assert steps(report)["a"].startswith("Not changed: b (failed) stopped the cluster c. Fix")
 
 
 def test_a_staged_node_waits_for_the_others() -> None:
     the_plan = plan(row("a"), row("x", cluster="other"))
     report = build(RUN, the_plan, [{"name": "a", "timeline": STAGED}, bad("x", "refused")])
-    assert steps(report)["a"].startswith("It was not changed. Fix x (refused) first.")
+    assert steps(report)["a"].startswith("Not changed. Fix x (refused) first.")
 
 
 def test_one_command_recovers_all_reversible_nodes() -> None:
@@ -560,7 +560,7 @@ def test_what_to_do_next_when_data_moves() -> None:
     [
         (bad("a", "unreachable"), "Run the same playbook again", "dbfleet.upgrade.recover"),
         (bad("a", "rollback_failed"), "holds the backup in backup", "recorded no backup"),
-        ({**bad("a", "failed"), "timeline": FAILED_VERIFY}, "Check first which version", "It was not rolled back"),
+        ({**bad("a", "failed"), "timeline": FAILED_VERIFY}, "Check first which version", "Not rolled back"),
         (back(), "Nothing. The backups stay on the nodes", "Keep the backups"),
     ],
 )

@@ -35,7 +35,7 @@ def test_a_deadline_is_not_a_pause():
 def test_a_provisional_report_claims_nothing():
     html = page(build({}, None, unfinished_nodes(["a"])))
     assert "No result yet" in html and "still active" in html
-    assert "no node was stopped" not in html and "took no backup" not in html
+    assert "Longest downtime" not in html and "took no backup" not in html
 
 
 def test_the_summary_does_not_repeat_a_finding_of_the_printed_plan():
@@ -43,3 +43,17 @@ def test_the_summary_does_not_repeat_a_finding_of_the_printed_plan():
     plan = {**PLAN, "nodes": [{"name": "a", "state": "refused", "reason": finding["message"]}], "findings": [finding]}
     report = build({}, plan, [])
     assert [summary(report, None, shown).count("The backup is gone") for shown in (False, True)] == [1, 0]
+
+
+def test_the_page_of_a_failed_swap():
+    node = {
+        "name": "a",
+        "outcome": {"status": "rolled_back", "reason": "Crash loop."},
+        "timeline": [{"phase": "upgrade", "status": "failed", "detail": "Crash loop."}],
+        "swap": {"error": "Crash loop", "steps": [{"name": "undo_stay"}]},
+    }
+    banner, body = page(build({}, PLAN, [node])).split("<main>")
+    assert "<small>Crash loop.</small>" in banner
+    assert body.count("Crash loop") == 1
+    assert "rollback: check stability" in body
+    assert "To upgrade" not in body and "0 of 0" not in body
