@@ -42,7 +42,7 @@ STATUS_ICONS = {status: row[2] for status, row in _STATUSES.items()}
 # The step ids are a stored format. Those not listed are readable as they are.
 _SWAP_STEPS = {
     "look": "inspect",
-    "fresh": "check the backup",
+    "fresh": "check the prepared data",
     "keep_files": "back up files",
     "copy_keep": "back up directories",
     "keep": "directories",

@@ -129,7 +129,9 @@ def _eyebrow(report: Report) -> list[str]:
 def _tiles(report: Report) -> list[Facts]:
     """Return the four headline figures."""
     run, status = report["run"], report["totals"]["status"]
-    changed = status.get("done") or report["totals"]["longest_downtime"] is not None or any(map(was_changed, report["nodes"]))
+    changed = (
+        status.get("done") or report["totals"]["longest_downtime"] is not None or any(map(was_changed, report["nodes"]))
+    )
     took = {
         "term": "Duration",
         "value": fmt.seconds(run["seconds"]),

@@ -72,7 +72,7 @@ def test_gate_and_report_agree(facts, status):
     report = report_of(facts)
     assert report["nodes"][0]["status"] == status
     assert report["ok"] == passes_gate(facts) == (status in ("done", "nothing"))
-    claims_all = "everything" in report["verdict"] or "the same (" in markdown(report)
+    claims_all = "passed data verification" in report["verdict"] or "the same (" in markdown(report)
     assert claims_all == (facts["fleet_fingerprint"] == SAME)
 
 
@@ -118,7 +118,7 @@ def test_rollback_that_serves_with_differences_says_exactly_that():
     assert not report["ok"]
     assert "a was rolled back to 1.8.10 and serves, but its data differs" in report["verdict"]
     text = markdown(report)
-    assert "does not serve" not in text
+    assert "assume that it is down" not in text
     assert "Differences:\n\n- cpu is gone" in text
     assert "before the rollback:\n\n- mem is gone" in text
 
@@ -131,7 +131,7 @@ def test_pages_show_the_comparison_and_the_snapshot_space(render):
         assert expected in text
 
 
-@pytest.mark.parametrize(("verified", "claim"), [(0, "values themselves were not compared"), (9, "holds everything")])
+@pytest.mark.parametrize(("verified", "claim"), [(0, "values themselves were not compared"), (9, "passed data verification")])
 def test_query_that_only_counted_does_not_read_as_values_compared(verified, claim):
     before = {"level": "points", "totals": {"databases": 1, "values": 9}}
     result = {"fingerprint": before, "differences": [], "difference_count": 0, "additions": []}
