@@ -43,28 +43,11 @@ options:
   nodes:
     description:
       - The results of each host. Only C(name) is required.
-      - C(name), C(cluster), C(from), C(to) (strings).
-      - C(outcome) is a dictionary with C(status), C(phase), C(reason) (strings), C(downtime) and C(upgrade_seconds) (seconds).
-        C(status) is one of C(done), C(nothing), C(later), C(held), C(refused), C(rolled_back), C(rollback_failed), C(failed),
-        C(unverified), C(rollback_unverified), C(unreachable) and C(unknown). C(done) counts only with a complete or accepted
-        C(fingerprint).
-        C(nothing) counts only if C(phase) is C(verify), or the timeline holds a verification that
-        succeeded.
-      - C(fingerprint) is a dictionary with C(level) (string), C(before) and C(after) (dictionaries of counts) and C(differences) (list of
-        sentences). Of the counts, C(covered) and C(buckets) show how much of the data was compared. It may also have C(method)
-        and C(sentence) (strings), C(skipped) and C(notes) (lists of sentences), C(partial_accepted) and
-        C(differences_accepted) (booleans).
-      - C(upgrade_fingerprint) has the same form. It is the comparison that preceded an automatic rollback.
-      - C(backup) is a dictionary with C(kind), C(path), C(bytes), C(files) (a number) and C(verified) (a boolean or a list of checks).
-        Its C(snapshot) has C(path), C(mode) (C(link) or C(copy)) and C(bytes).
-      - C(rollback_package) is a dictionary with C(path), C(version) and C(source) (C(given), C(cache) or C(rebuilt)).
-      - C(config) is a dictionary with C(renamed), C(dropped), C(carried) (lists of texts, or of dictionaries as
-        M(dbfleet.upgrade.influxdb_config) returns them) and C(diff) (a unified diff).
-      - C(swap) is a dictionary with C(steps), C(downtime) (seconds), C(outcome) and C(error). A step has C(name), C(started) (seconds since
-        1970), C(seconds) and C(status). The service stops in a step whose name begins with C(stop).
-      - C(timeline) is a list of dictionaries with C(phase), C(started), C(ended) (seconds since 1970), C(status) (C(ok), C(failed) or
-        C(skipped)) and C(detail). A phase without C(ended) is unfinished.
-      - C(findings) is a list of dictionaries with C(id), C(severity), C(message), C(remedy) and C(accepted).
+      - The keys are C(name), C(cluster), C(from), C(to), C(outcome), C(fingerprint), C(upgrade_fingerprint), C(backup),
+        C(rollback_package), C(config), C(swap), C(timeline) and C(findings), as C(docs/report.schema.json) describes them for a node.
+      - The outcome C(done) requires a complete or accepted C(fingerprint). C(nothing) requires the outcome's C(phase) to be C(verify),
+        or a successful verification in the timeline.
+      - C(backup.verified) may also be a boolean, and C(config) the result of M(dbfleet.upgrade.influxdb_config).
     type: list
     elements: dict
   source:

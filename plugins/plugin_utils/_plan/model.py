@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Step
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
 
 SCHEMA = 1
@@ -287,14 +288,6 @@ def read_options(entry: Any) -> Options:
 
 
 @dataclass(frozen=True)
-class PlannedStep:
-    """One step of a node's path."""
-
-    name: str
-    reversible: bool
-
-
-@dataclass(frozen=True)
 class PlannedNode:
     """A node's plan entry. wave is 0 if it has none; after lists the nodes that must succeed first."""
 
@@ -309,7 +302,7 @@ class PlannedNode:
     reason: str = ""
     wave: int = 0
     after: tuple[str, ...] = ()
-    steps: tuple[PlannedStep, ...] = ()
+    steps: tuple[Step, ...] = ()
     one_way: bool = False
     moves: bool = False
     disk_needed: int = 0
@@ -332,6 +325,30 @@ class PlannedNode:
         }
 
 
+def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> PlannedNode:
+    """Return a node's entry, without a path or a wave."""
+    return PlannedNode(
+        name=node.name,
+        cluster=node.cluster,
+        product=node.product,
+        from_version=node.version,
+        to_version=node.target_version if options.direction == FORWARD else node.version,
+        path="",
+        role=node.role or options.path,
+        state=state,
+        reason=reason,
+        hooks=node.hooks,
+    )
+
+
+def refuse(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[PlannedNode]:
+    """Mark the nodes that have one of these findings as refused."""
+    reasons = {finding.node: finding.message for finding in findings}
+    return [
+        replace(node, state=REFUSED, reason=reasons[node.name]) if node.name in reasons else node for node in planned
+    ]
+
+
 def _read_planned_node(data: Reader) -> PlannedNode:
     return PlannedNode(
         name=data.text("name"),
@@ -345,7 +362,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         reason=data.text("reason"),
         wave=data.number("wave"),
         after=tuple(data.texts("after")),
-        steps=tuple(PlannedStep(step.text("name"), step.flag("reversible")) for step in data.parts("steps")),
+        steps=tuple(Step(step.text("name"), step.flag("reversible")) for step in data.parts("steps")),
         one_way=data.flag("one_way"),
         moves=data.flag("moves", False),
         disk_needed=data.number("disk_needed"),

@@ -24,16 +24,6 @@ PRODUCTS: Mapping[str, str] = {
     "haproxy": "HAProxy",
 }
 
-ROLES = (
-    "influxdb",
-    "influxdb_legacy",
-    "influxdb_enterprise",
-    "influxdb_to_enterprise",
-    "cloudant_db",
-    "cloudant_lb",
-    "cloudant_to_new_cluster",
-)
-
 
 def _series(major: int, first: int, last: int) -> tuple[Release, ...]:
     return tuple((major, minor) for minor in range(first, last + 1))

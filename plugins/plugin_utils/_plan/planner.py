@@ -20,7 +20,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.checks impor
     path_findings,
     unknown_accepts,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.entries import plan_entry
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
     GO,
@@ -33,8 +32,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Options,
     Plan,
     PlannedNode,
-    PlannedStep,
     mark_accepted,
+    plan_entry,
     read_node,
     read_options,
 )
@@ -142,7 +141,7 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
         plan_entry(node, options, UPGRADE),
         path=path.id,
         role=path.role,
-        steps=tuple(PlannedStep(step.name, step.reversible) for step in path.steps),
+        steps=path.steps,
         one_way=bool(path.one_way),
         moves=bool(path.to_product),
         disk_needed=node.disk_needed,

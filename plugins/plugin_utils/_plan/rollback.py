@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.entries import plan_entry, refuse
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     NOTHING,
     REFUSED,
@@ -21,8 +20,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Node,
     Options,
     PlannedNode,
-    PlannedStep,
+    plan_entry,
+    refuse,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Step
 
 
 def plan_rollback(node: Node, options: Options) -> PlannedNode:
@@ -82,7 +83,7 @@ def _with_change(planned: PlannedNode, change: Change) -> PlannedNode:
             path=planned.role,
             backup_id=change.id,
             one_way=True,
-            steps=(PlannedStep("finish the change", False), PlannedStep("compare the data", True)),
+            steps=(Step("finish the change", False), Step("compare the data")),
         )
     return replace(
         planned,
@@ -90,5 +91,5 @@ def _with_change(planned: PlannedNode, change: Change) -> PlannedNode:
         to_version=change.source,
         path=planned.role,
         backup_id=change.id,
-        steps=(PlannedStep("restore and start the old version", True), PlannedStep("compare the data", True)),
+        steps=(Step("restore and start the old version"), Step("compare the data")),
     )

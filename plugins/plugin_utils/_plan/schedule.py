@@ -14,7 +14,6 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.entries import refuse
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     FORWARD,
     LATER,
@@ -25,6 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Node,
     Options,
     PlannedNode,
+    refuse,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names

@@ -280,3 +280,9 @@ def shortened(text: str, letters: int) -> str:
         return text
     head = (letters - 1) * 2 // 3
     return f"{text[:head]}…{text[head + 1 - letters :]}"
+
+
+def columns(rows: Sequence[Sequence[str]]) -> list[str]:
+    """Align rows of cells for a terminal."""
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]

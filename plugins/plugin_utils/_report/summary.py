@@ -33,7 +33,7 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
         verdict = verdict.replace(f": {message}", f": see {finding_id} above")
     lines = ["", verdict, *_errors(report, printed)]
     if shown:
-        lines += ["", *_table([_HEAD, *(_row(node) for node in shown)])]
+        lines += ["", *fmt.columns([_HEAD, *(_row(node) for node in shown)])]
     if len(nodes) > len(shown):
         lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
     return "\n".join([*lines, "", f"Report: {page}" if page else "No report was written (check mode)."])
@@ -66,8 +66,3 @@ def _row(node: NodeReport) -> Sequence[str]:
         fmt.seconds(node["downtime"]),
         fmt.data(node),
     )
-
-
-def _table(rows: Sequence[Sequence[str]]) -> list[str]:
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]

@@ -10,7 +10,7 @@ import textwrap
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import columns, size
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
@@ -19,9 +19,7 @@ _NOTE_WIDTH = 120
 
 def table(nodes: Sequence[Status]) -> str:
     """Return one row per node, followed by each distinct explanation."""
-    rows = [_HEADER, *map(_row, nodes)]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    lines = columns([_HEADER, *map(_row, nodes)])
     notes: dict[str, list[str]] = {}
     for node in nodes:
         for note in filter(None, (node["health_detail"], *node["unfinished"], node["route_detail"])):

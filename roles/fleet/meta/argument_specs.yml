@@ -98,7 +98,7 @@ argument_specs:
           - Selects one node on a host that runs several, V(meta) or V(data) in an InfluxDB cluster. Each needs its own O(fleet_state_dir).
         type: str
         default: ""
-      fleet_state_dir:
+      fleet_state_dir: &state_dir
         description: The node's directory for the lock, journal, staged packages and backups. Only root can read it.
         type: path
         default: /var/lib/dbfleet
@@ -197,10 +197,7 @@ argument_specs:
       fleet_packages:
         description: Results of M(dbfleet.upgrade.fleet_package); C(new) is the installer.
         type: dict
-      fleet_state_dir:
-        description: The node's state directory.
-        type: path
-        default: /var/lib/dbfleet
+      fleet_state_dir: *state_dir
   installable:
     author: dbfleet contributors
     short_description: Check whether the package of the new version can be installed
@@ -251,10 +248,7 @@ argument_specs:
       fleet_target_version:
         description: The new version.
         type: str
-      fleet_state_dir:
-        description: The node's state directory.
-        type: path
-        default: /var/lib/dbfleet
+      fleet_state_dir: *state_dir
   together:
     author: dbfleet contributors
     short_description: Synchronize the nodes that change together

@@ -131,7 +131,9 @@ def test_pages_show_the_comparison_and_the_snapshot_space(render):
         assert expected in text
 
 
-@pytest.mark.parametrize(("verified", "claim"), [(0, "values themselves were not compared"), (9, "passed data verification")])
+@pytest.mark.parametrize(
+    ("verified", "claim"), [(0, "values themselves were not compared"), (9, "passed data verification")]
+)
 def test_query_that_only_counted_does_not_read_as_values_compared(verified, claim):
     before = {"level": "points", "totals": {"databases": 1, "values": 9}}
     result = {"fingerprint": before, "differences": [], "difference_count": 0, "additions": []}

@@ -11,7 +11,7 @@ import itertools
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path, Span
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN, PATHS, PRODUCTS, ROLES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN, PATHS, PRODUCTS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import (
     Nothing,
     Refusal,
@@ -66,6 +66,15 @@ PAIRS = [
 KNOWN_PAIRS = [
     (product, *pair) for product, releases in RELEASES.items() for pair in itertools.product(releases, repeat=2)
 ]
+ROLES = (
+    "influxdb",
+    "influxdb_legacy",
+    "influxdb_enterprise",
+    "influxdb_to_enterprise",
+    "cloudant_db",
+    "cloudant_lb",
+    "cloudant_to_new_cluster",
+)
 NAMES = ["", *ROLES, *(path.id for path in PATHS), "no_such_role"]
 
 
