@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Connection options of the modules that use InfluxDB's HTTP API."""
+"""Options of the modules that use InfluxDB's HTTP API."""
 
 from __future__ import annotations
 
@@ -45,4 +45,29 @@ options:
     description: Name or address of the server, as seen from the host on which the module runs.
     type: str
     default: localhost
+"""
+
+    FINGERPRINT = r"""
+options:
+  baseline:
+    description: The unmodified RV(fingerprint) of an earlier call.
+    type: dict
+  row_budget:
+    description:
+      - Maximum number of counts to record, one for each field or column in each time range. V(0) is unlimited. At a level that only
+        counts series, it limits their number.
+      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
+      - Ignored with O(baseline), whose counts are all repeated.
+    type: int
+    default: 0
+  until:
+    description:
+      - Count only points before this time (RFC3339). Defaults to the current time on the module's host, or to no limit with O(values).
+      - With O(baseline), its time is used.
+    type: str
+    default: ""
+  max_differences:
+    description: Maximum number of differences to return. RV(difference_count) counts all.
+    type: int
+    default: 20
 """

@@ -2,25 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options that influxdb_data_check and influxdb_data_verify share."""
+"""Options of influxdb_data_check, influxdb_data_verify and influxdb_trial."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
     DOCUMENTATION = r"""
-attributes:
-  check_mode:
-    description: The module changes nothing.
-    support: full
-  diff_mode:
-    description: Not supported.
-    support: none
 options:
-  backup_dir:
-    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
-    type: path
-    required: true
   level:
     description:
       - V(points) reads every value.
@@ -30,12 +19,8 @@ options:
     type: str
     choices: [metadata, series, points]
     default: points
-  cluster:
-    description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
-    type: bool
-    default: false
   url:
-    description: The server's HTTP API as seen from the node itself. Proxies are not used.
+    description: The production server's HTTP API as seen from the node itself. Proxies are not used.
     type: str
     default: http://127.0.0.1:8086
   certificate:
@@ -54,7 +39,7 @@ options:
     type: int
     default: 30
   interval:
-    description: Seconds between progress lines, which appear only between shards. V(0) reports progress only at the end.
+    description: Seconds between progress lines, which appear only between shards. V(0) disables them until the task ends.
     type: float
     default: 20
   reconnect_timeout:
@@ -64,4 +49,16 @@ options:
   resume:
     description: The state of an unfinished call. The action plugin sets it.
     type: str
+"""
+
+    CHANGE = r"""
+options:
+  backup_dir:
+    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
+    type: path
+    required: true
+  cluster:
+    description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
+    type: bool
+    default: false
 """

@@ -20,10 +20,7 @@ requirements:
   - requests
 extends_documentation_fragment:
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   url:
     description: The HTTP or HTTPS URL.

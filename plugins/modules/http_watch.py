@@ -18,13 +18,12 @@ description:
   - Each request is made on a new connection. Proxies are never used, and TLS is verified.
   - The process exits with ansible-playbook, or after O(limit).
   - Delegate it to the controller to measure the downtime that clients see.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
 attributes:
   check_mode:
     support: none
     description: Does nothing.
-  diff_mode:
-    support: none
-    description: There is nothing to compare.
 options:
   state:
     description:

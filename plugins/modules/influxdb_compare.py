@@ -41,7 +41,7 @@ options:
     type: float
     default: 15
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
 notes:
   - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in F(/var/tmp).

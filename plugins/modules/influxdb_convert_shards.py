@@ -45,7 +45,7 @@ options:
     type: path
     default: /var/lib/dbfleet/rehearsal
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
 """
 
 EXAMPLES = r"""

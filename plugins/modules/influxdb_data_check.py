@@ -21,7 +21,9 @@ author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_data
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.influxdb_data.change
+  - dbfleet.upgrade.attributes.read_only
 options:
   query_all:
     description:

@@ -23,7 +23,9 @@ author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_data
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.influxdb_data.change
+  - dbfleet.upgrade.attributes.read_only
 seealso:
   - module: dbfleet.upgrade.influxdb_data_check
 """

@@ -27,10 +27,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.influxdb.host
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Read-only, so it runs normally in check mode.
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.influxdb.fingerprint
 options:
   level:
     description:
@@ -55,24 +53,6 @@ options:
       - With O(baseline), values are compared if it was taken with this option.
     type: bool
     default: false
-  row_budget:
-    description:
-      - Maximum number of counts (V(points)) or series (V(series)) to record; V(0) is unlimited. There is one count for each field of a
-        measurement in a shard group.
-      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
-      - Ignored with O(baseline), whose counts are all repeated.
-    type: int
-    default: 0
-  until:
-    description:
-      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs,
-        or for no limit with O(values).
-      - With O(baseline), its time is used.
-    type: str
-    default: ""
-  baseline:
-    description: The unmodified RV(fingerprint) of an earlier call.
-    type: dict
   databases:
     description: The databases to include, all by default. With O(baseline), its databases are used.
     type: list
@@ -89,10 +69,6 @@ options:
       - With O(baseline), its samples are used.
     type: int
     default: 0
-  max_differences:
-    description: How many differences are returned at most. RV(difference_count) counts all.
-    type: int
-    default: 20
 notes:
   - Counting loads the server like any large query.
   - A query that exceeds C(max-select-series), C(max-select-point) or C(query-timeout) is split by series, then by time.

@@ -20,10 +20,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.influxdb.host
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Read-only, so it runs normally in check mode.
+  - dbfleet.upgrade.attributes.read_only
 options:
   gather:
     description: The information to return. The version is always included. Everything else needs an administrator.

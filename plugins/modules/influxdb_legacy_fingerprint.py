@@ -27,13 +27,8 @@ description:
   - Use M(dbfleet.upgrade.influxdb_fingerprint) for 0.10 and later.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.influxdb.fingerprint
 options:
   level:
     description:
@@ -59,20 +54,6 @@ options:
       - With O(baseline), values are compared if it was taken with this option.
     type: bool
     default: false
-  row_budget:
-    description:
-      - Maximum number of counts to record; V(0) is unlimited. There is one count for each column of a series in a bucket.
-      - The newest and oldest time ranges are counted alternately. What exceeds the budget is listed in RV(not_compared).
-      - Ignored with O(baseline), whose counts are all repeated.
-    type: int
-    default: 0
-  until:
-    description:
-      - Count only times before this one, RFC3339. Empty for the present time of the host on which the module runs,
-        or for no limit with O(values).
-      - With O(baseline), its time is used.
-    type: str
-    default: ""
   since:
     description:
       - Count only points from this time on (RFC3339). If empty, all earlier times are counted, even those before 1970.
@@ -80,13 +61,6 @@ options:
       - With O(baseline), its time is used.
     type: str
     default: ""
-  baseline:
-    description: The RV(fingerprint) of a former call, unchanged.
-    type: dict
-  max_differences:
-    description: How many differences are returned at most. RV(difference_count) counts all.
-    type: int
-    default: 20
 seealso:
   - module: dbfleet.upgrade.influxdb_migrate_data
   - module: dbfleet.upgrade.influxdb_legacy_info

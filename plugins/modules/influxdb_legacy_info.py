@@ -19,13 +19,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   gather:
     description:

@@ -57,7 +57,7 @@ options:
     type: int
     default: 300
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
 seealso:
   - module: dbfleet.upgrade.influxdb_metastore_info
   - module: dbfleet.upgrade.influxdb_metastore_restore

@@ -18,10 +18,8 @@ description:
   - Fails if the file is truncated, damaged or inconsistent, for example with duplicate shard ids. A changed character in a name is not
     detected; M(dbfleet.upgrade.influxdb_metastore_backup) compares a backup with the server.
   - Password hashes are not returned.
-attributes:
-  check_mode:
-    support: full
-    description: Read-only, so it runs normally in check mode.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
 options:
   path:
     description: Path of the file. Unless its name starts with F(meta.db), it is read as a backup.

@@ -24,13 +24,11 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
+  - dbfleet.upgrade.attributes
 attributes:
   check_mode:
     support: full
     description: Runs the checks and reports whether shards need migrating.
-  diff_mode:
-    support: none
-    description: The data is the same before and after.
 options:
   pause:
     description:

@@ -23,6 +23,7 @@ description:
     leftovers.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy.storage
+  - dbfleet.upgrade.node
 attributes:
   check_mode:
     support: full
@@ -30,10 +31,6 @@ attributes:
   diff_mode:
     support: none
     description: See RV(shards) and RV(bytes).
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 options:
   state:
     description:

@@ -34,27 +34,15 @@ options:
     type: list
     elements: path
     default: []
-  state_dir:
-    description: The state directory.
-    type: path
-    default: /var/lib/dbfleet
   wait:
     description: Seconds to wait for a running M(dbfleet.upgrade.node_swap) to finish.
     type: int
     default: 0
-attributes:
-  check_mode:
-    support: full
-    description: Reads only.
-  diff_mode:
-    support: none
-    description: Changes nothing.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 """
 
 EXAMPLES = r"""

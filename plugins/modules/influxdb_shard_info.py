@@ -17,10 +17,6 @@ description:
   - Scans the directories of InfluxDB 0.10 to 1.x on the node, and returns shard formats and sizes, file ownership and free disk space.
   - The server may be running or stopped. Files that it removes during the scan are skipped.
   - Needs root or the service's user.
-attributes:
-  check_mode:
-    support: full
-    description: Read-only, so it runs normally in check mode.
 options:
   state_dir:
     description: Backup directory whose free disk space is reported. It need not exist.
@@ -36,7 +32,8 @@ options:
     description: PID of the server, to compare its open files with the directories.
     type: int
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.attributes.read_only
 """
 
 EXAMPLES = r"""

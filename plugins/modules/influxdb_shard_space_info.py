@@ -18,13 +18,7 @@ description:
   - Only regular expressions of literals, dots, simple classes and anchors are compared. Others are reported as unknown.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   database:
     description: The database to list; all by default.

@@ -19,14 +19,8 @@ description:
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
-attributes:
-  check_mode:
-    description: The module changes nothing.
-    support: full
-  diff_mode:
-    description: Not supported.
-    support: none
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.attributes.read_only
 options:
   backup_dir:
     description: The directory of the change, C(backup/ID) below the state directory.

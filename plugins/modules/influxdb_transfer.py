@@ -47,7 +47,7 @@ options:
     type: path
     default: /usr/bin/influx_inspect
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
 seealso:
   - module: dbfleet.upgrade.influxdb_compare

@@ -20,14 +20,13 @@ description:
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
-  - dbfleet.upgrade.influxdb_folders
+  - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.influxdb_data
 attributes:
   check_mode:
     description: Checks memory and disk space and returns the limits. Starts and writes nothing.
     support: full
-  diff_mode:
-    description: Not supported.
-    support: none
 options:
   state:
     description:
@@ -86,45 +85,6 @@ options:
     description: Continue if production's files are damaged.
     type: bool
     default: false
-  level:
-    description:
-      - V(points) reads every value.
-      - V(series) reads the indexes of the TSM files and queries each series and field, but skips the other values.
-      - V(metadata) queries no data.
-      - A verification uses the level of the saved baseline, if there is one.
-    type: str
-    choices: [metadata, series, points]
-    default: points
-  url:
-    description: The production server's HTTP API as seen from the node itself. Proxies are not used.
-    type: str
-    default: http://127.0.0.1:8086
-  certificate:
-    description:
-      - For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
-      - Without it, the certificate is verified against the node's certificate authorities.
-    type: path
-  username:
-    description: An administrator, if authentication is enabled.
-    type: str
-  password:
-    description: The password of O(username).
-    type: str
-  timeout:
-    description: Seconds to wait for a response. A query that takes longer is split.
-    type: int
-    default: 30
-  interval:
-    description: Seconds between progress lines. V(0) shows none.
-    type: float
-    default: 20
-  reconnect_timeout:
-    description: Seconds for which the controller retries after it has lost the connection to the node.
-    type: int
-    default: 300
-  resume:
-    description: The state of an unfinished call. The action plugin sets it.
-    type: str
 """
 
 EXAMPLES = r"""

@@ -20,10 +20,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Read-only, so it runs normally in check mode.
+  - dbfleet.upgrade.attributes.read_only
 options:
   data_nodes:
     description: The address of the server, or of every data node of the cluster. All are watched at the same time.

@@ -17,11 +17,10 @@ description:
   - Frees the disk space that upgrades and rollbacks of any product have pinned. Those changes cannot be rolled back afterwards.
   - Fails without removing anything if the node is locked, or a change is unfinished or unverified.
   - Never removes live data, migration state, mount points or files that a process uses.
+extends_documentation_fragment:
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 options:
-  state_dir:
-    description: The state directory of the node.
-    type: path
-    default: /var/lib/dbfleet
   data_dirs:
     description: Live data directories to look beside, in addition to those that the changes recorded.
     type: list
@@ -43,10 +42,6 @@ attributes:
   diff_mode:
     support: none
     description: See RV(removed).
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on a Linux node, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

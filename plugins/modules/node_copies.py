@@ -17,6 +17,9 @@ description:
   - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
   - A complete backup is never overwritten, so a rerun keeps the state from before the upgrade. Use O(attempt) to start again.
   - Regular files are copied. Links, sockets and pipes are not.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
 options:
   paths:
     description: Files and directories to copy. Missing paths are listed in RV(absent) and do not fail the task.
@@ -36,13 +39,6 @@ attributes:
   check_mode:
     support: full
     description: Reports whether a backup would be taken.
-  diff_mode:
-    support: none
-    description: The copies equal their sources.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

@@ -17,6 +17,10 @@ description:
   - Returns machine facts, the installed package, the service's setup and processes, and the state of earlier runs.
   - Read-only. Needs root to see the processes of other users.
   - Works with systemd, upstart, init scripts and runit, with dpkg and rpm.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 options:
   package:
     description: Name of the package, for example C(influxdb).
@@ -60,27 +64,12 @@ options:
     type: list
     elements: path
     default: []
-  state_dir:
-    description: The state directory.
-    type: path
-    default: /var/lib/dbfleet
   wait:
     description:
       - Seconds to wait for a running M(dbfleet.upgrade.node_swap), which an interrupted run may have left.
       - After that it is reported as C(running).
     type: int
     default: 0
-attributes:
-  check_mode:
-    support: full
-    description: Reads only.
-  diff_mode:
-    support: none
-    description: Changes nothing.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

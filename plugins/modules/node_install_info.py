@@ -16,6 +16,10 @@ author:
 description:
   - Checks dependencies, file conflicts, and that the files can be replaced. The package need not be on the node.
   - Tests an empty package with the same relations, which it builds in a temporary directory.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.binary
 options:
   name:
     description: Name of the package.
@@ -48,22 +52,6 @@ options:
     type: list
     elements: path
     default: []
-  binary:
-    description:
-      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
-      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
-    type: path
-attributes:
-  check_mode:
-    support: full
-    description: The same in check mode.
-  diff_mode:
-    support: none
-    description: Changes nothing.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node as root, with Python 2.7 or 3.6 and newer, standard library only.
 seealso:
   - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package_info

@@ -19,11 +19,11 @@ description:
     lock.
   - Displays each note, and each finished phase with its duration, as one line on the controller.
   - Maintains the fact C(fleet_timeline), which lists the node's phases in this run.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 options:
-  state_dir:
-    description: The state directory. Made with mode 0700 if it does not exist.
-    type: path
-    default: /var/lib/dbfleet
   run_id:
     description: The id of this run.
     type: str
@@ -73,13 +73,6 @@ attributes:
   check_mode:
     support: full
     description: Displays the line and updates the timeline without connecting to the node.
-  diff_mode:
-    support: none
-    description: Lines are only appended.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node as root, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

@@ -21,11 +21,11 @@ description:
   - A lock from the same controller is stale once its process has exited. A lock from another controller is stale O(ttl) seconds after
     its last renewal or journal entry, by the node's clock.
   - A run is identified by its id and its process, so two processes with the same id do not share a lock.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 options:
-  state_dir:
-    description: The state directory. Created with mode 0700 if it does not exist.
-    type: path
-    default: /var/lib/dbfleet
   state:
     description: V(held) acquires or renews the lock. V(free) releases it, but only if this run holds it.
     type: str
@@ -70,13 +70,6 @@ attributes:
   check_mode:
     support: full
     description: Fails if the lock is unavailable, and writes nothing.
-  diff_mode:
-    support: none
-    description: The lock itself is returned.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node as root, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

@@ -16,6 +16,8 @@ author:
 description:
   - Stores text for a later step or run, such as a baseline.
   - The file is replaced atomically, flushed to disk, and readable only by its owner.
+extends_documentation_fragment:
+  - dbfleet.upgrade.node
 options:
   path:
     description: Path of the file. A missing directory is created with mode 0700.
@@ -32,10 +34,6 @@ attributes:
   diff_mode:
     support: none
     description: The file may contain secrets.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

@@ -20,6 +20,10 @@ description:
   - Reuses a staged package that matches the digest in its C(.json) record.
   - Check mode reports whether and where the package is available.
   - Uses rpm if rpm installed the package, archives with O(binary), and otherwise deb.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.binary
 options:
   name:
     description: Name of the package.
@@ -62,11 +66,6 @@ options:
   unpack:
     description: Also unpack the package into this directory, replacing its content.
     type: path
-  binary:
-    description:
-      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
-      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
-    type: path
 attributes:
   action:
     support: full
@@ -77,13 +76,6 @@ attributes:
   check_mode:
     support: full
     description: Reports which source would provide the package.
-  diff_mode:
-    support: none
-    description: Not supported.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node as root, with Python 2.7 or 3.6 and newer, standard library only.
 """
 
 EXAMPLES = r"""

@@ -17,6 +17,9 @@ description:
   - Downloads the package with C(apt-get), C(dnf), C(yum) or C(zypper), without refreshing the package lists, reads it and removes it.
   - Returns the same metadata as M(dbfleet.upgrade.fleet_package).
   - Uses rpm if rpm installed the package, and otherwise deb.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
 options:
   name:
     description: Name of the package.
@@ -33,13 +36,6 @@ attributes:
   check_mode:
     support: full
     description: The same in check mode. Only a temporary directory is written to, and removed.
-  diff_mode:
-    support: none
-    description: Not supported.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node, with Python 2.7 or 3.6 and newer, standard library only.
 seealso:
   - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package

@@ -16,23 +16,15 @@ author:
 description:
   - Reports unfinished changes, staged packages and the disk space of backups and snapshots.
   - Changes nothing and can run during an upgrade.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.state_dir
 options:
-  state_dir:
-    description: The state directory. It need not exist.
-    type: path
-    default: /var/lib/dbfleet
   accept:
     description: Accepted finding IDs. With V(verification-partial), a partly verified change counts as finished.
     type: list
     elements: str
     default: []
-attributes:
-  check_mode:
-    support: full
-    description: The same in check mode.
-  diff_mode:
-    support: none
-    description: Changes nothing.
 seealso:
   - module: dbfleet.upgrade.node_cleanup
 """

@@ -23,13 +23,13 @@ description:
   - Supports deb, rpm and InfluxDB archives, with systemd, upstart or sysv scripts.
 author:
   - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.binary
 attributes:
   check_mode:
     description: Predicts RV(ignore:changed) without writing to the node.
     support: full
-  diff_mode:
-    description: Not supported.
-    support: none
 options:
   state:
     description:
@@ -48,11 +48,6 @@ options:
     description: Directory for the backup, the progress record (C(swap.json)) and the log (C(swap.log)). Only root can read it.
     type: path
     default: /var/lib/dbfleet
-  binary:
-    description:
-      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
-      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
-    type: path
   service:
     description: Name of the service. With O(state=swapped) it has to be running, unless O(serving=false).
     type: str

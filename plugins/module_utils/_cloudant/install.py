@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
@@ -354,7 +355,7 @@ def _are_current(directory, paths):
     """Return whether the backup matches the current files."""
     kept = copies.read(directory).get("files", [])
     present = [found for path in paths for found in copies.regular_files(path)]
-    return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [(path, copies.sha256(path)) for path in present]
+    return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [(path, digest_of(path)) for path in present]
 
 
 def _links(directory):

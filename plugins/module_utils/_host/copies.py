@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import hashlib
 import io
 import json
 import os
@@ -16,7 +15,7 @@ import shutil
 import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_file
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -28,16 +27,6 @@ MANIFEST = "copies.json"
 
 CLEANED = "cleaned.json"
 """Marks a backup that cleanup has begun to remove. What remains of it cannot be used for a rollback."""
-
-
-def sha256(path):
-    # type: (str) -> str
-    """Return the SHA-256 of a file in hexadecimal."""
-    digest = hashlib.sha256()
-    with io.open(path, "rb") as stream:
-        for block in iter(lambda: stream.read(1 << 20), b""):
-            digest.update(block)
-    return digest.hexdigest()
 
 
 def regular_files(path):
@@ -69,7 +58,7 @@ def verify(dest):
     manifest = read(dest)
     for entry in manifest["files"]:
         copy = os.path.join(dest, entry["copy"])
-        if not os.path.isfile(copy) or sha256(copy) != entry["sha256"]:
+        if not os.path.isfile(copy) or digest_of(copy) != entry["sha256"]:
             raise FleetError(
                 "The kept copy {0} of {1} is missing or damaged".format(copy, entry["path"]),
                 "sha256 " + entry["sha256"],
@@ -126,7 +115,7 @@ def _copy(path, dest):
     return {
         "path": path,
         "copy": os.path.relpath(copy, dest),
-        "sha256": sha256(copy),
+        "sha256": digest_of(copy),
         "bytes": os.path.getsize(copy),
         "mode": "%04o" % stat.S_IMODE(before.st_mode),
         "uid": before.st_uid,

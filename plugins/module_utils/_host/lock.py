@@ -17,6 +17,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import NAME as JOURNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
@@ -100,7 +101,7 @@ def hold(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode
     guard = _guard(state_dir)
     try:
         result = _held(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
-        _replace(state_dir, result["lock"])
+        write_json(os.path.join(state_dir, NAME), result["lock"], durable=True)
     finally:
         os.close(guard)
     return result
@@ -213,15 +214,3 @@ def _guard(state_dir, clock=time.time, sleep=time.sleep):
                     "look for a stuck process with: fuser {0}".format(state_dir),
                 )
         sleep(0.05)
-
-
-def _replace(state_dir, lock):
-    # type: (str, Dict[str, Any]) -> None
-    """Write the lock file atomically."""
-    path = os.path.join(state_dir, NAME)
-    descriptor = os.open(path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    with os.fdopen(descriptor, "wb") as stream:
-        stream.write(json.dumps(lock, sort_keys=True).encode("utf-8"))
-        stream.flush()
-        os.fsync(stream.fileno())
-    os.rename(path + ".new", path)

@@ -15,6 +15,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
 try:
@@ -120,7 +121,5 @@ def _is_settled(fingerprint):
 def disk(path):
     # type: (str) -> Dict[str, int]
     """Return the free and total bytes of the file system that holds path, or will hold it."""
-    while not os.path.exists(path):
-        path = os.path.dirname(path)
-    found = os.statvfs(path)
-    return {"free": found.f_bavail * found.f_frsize, "total": found.f_blocks * found.f_frsize}
+    space = free_space(path)
+    return {"free": space["free"], "total": space["total"]}

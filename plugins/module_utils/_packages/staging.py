@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.rebuild import Archives
@@ -114,7 +114,7 @@ def existing(dest, wanted, formats=(Debs, Rpms)):
         record = _read_note(note)
         path = note[: -len(".json")]
         published = record and (wanted.sha256 in (None, record["sha256"]) or record["source"] == "rebuilt")
-        if published and matches(record, wanted) and os.path.isfile(path) and sha256(path) == record["sha256"]:
+        if published and matches(record, wanted) and os.path.isfile(path) and digest_of(path) == record["sha256"]:
             return dict(record, path=path)
     return None
 
@@ -145,7 +145,7 @@ def take(source, wanted, dest, packages):
 def prove(path, wanted, packages):
     # type: (str, Wanted, Any) -> Dict[str, Any]
     """Verify a package file and return sha256, size, name, version and arch. A matching digest saves reading the payload."""
-    record = dict(packages.fields(path), sha256=sha256(path), size=os.path.getsize(path))
+    record = dict(packages.fields(path), sha256=digest_of(path), size=os.path.getsize(path))
     if not matches(record, wanted):
         raise FleetError(
             "{0} is {1} {2} for {3}".format(path, record["name"], record["version"], record["arch"]),
@@ -159,7 +159,7 @@ def prove(path, wanted, packages):
 def require_digest(path, expected):
     # type: (str, Optional[str]) -> None
     """Raise FleetError if a file's SHA-256 differs from expected, unless that is None."""
-    found = sha256(path)
+    found = digest_of(path)
     if expected and found != expected:
         raise FleetError("{0} has the sha256 {1}".format(path, found), expected, "get the file again")
 
@@ -306,14 +306,14 @@ class Installed(object):
         files = list(sources.items())
         package = self.packages.build(wanted.name, files, directory)
         compare(self.packages.members(package), files)
-        return package, sha256(package)
+        return package, digest_of(package)
 
 
 def compare(packed, files):
     # type: (Dict[str, str], List[Tuple[str, str]]) -> None
     """Raise FleetError unless the package contains every installed file, byte for byte."""
     regular = {path: source for path, source in files if os.path.isfile(source) and not os.path.islink(source)}
-    wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if sha256(regular[path]) != packed[path]]
+    wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if digest_of(regular[path]) != packed[path]]
     if wrong:
         raise FleetError("the rebuilt package differs from what is installed: {0}".format(", ".join(sorted(wrong)[:5])))
 

@@ -17,8 +17,7 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_entry, sync_tree
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import (
@@ -156,7 +155,7 @@ class Backup(object):
             )
         if not os.path.isfile(self.raft):
             raise no_raft(self.raft, self.folders)
-        return sha256(self.raft)
+        return digest_of(self.raft)
 
     def _verified(self, path, content, on_disk):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]

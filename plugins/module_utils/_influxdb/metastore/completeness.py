@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import subdirectories
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -152,8 +152,8 @@ def shards_on_disk(folders):
     return {
         (path_text(database), path_text(policy), int(number))
         for folder in folders
-        for database in _folders(folder)
-        for policy in _folders(os.path.join(folder, database))
+        for database in subdirectories(folder)
+        for policy in subdirectories(os.path.join(folder, database))
         for number in list_dir(os.path.join(folder, database, policy))
         if number.isdigit() and database != INTERNAL
     }
@@ -164,14 +164,9 @@ def named_on_disk(folders):
     """Derive the databases and policies from directory names."""
     found = {}  # type: Dict[str, Set[str]]
     for folder in folders:
-        for database in _folders(folder):
-            found.setdefault(path_text(database), set()).update(path_text(name) for name in _folders(os.path.join(folder, database)))
+        for database in subdirectories(folder):
+            found.setdefault(path_text(database), set()).update(path_text(name) for name in subdirectories(os.path.join(folder, database)))
     return {database: sorted(policies) for database, policies in found.items() if database != INTERNAL}
-
-
-def _folders(path):
-    # type: (str) -> List[str]
-    return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def unknown_on_disk(on_disk, metastore):

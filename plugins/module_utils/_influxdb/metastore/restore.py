@@ -19,8 +19,8 @@ import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, sole_backup
@@ -231,7 +231,7 @@ class Restore(object):
         return {
             "changed": changed,
             "path": path_text(self.meta_db),
-            "sha256": sha256(self.meta_db) if restored else None,
+            "sha256": digest_of(self.meta_db) if restored else None,
             "kept": path_text(self.kept.former),
             "counts": counts(self.metastore),
             "restored_at": self.kept.note()["restored_at"] if restored else None,
@@ -247,9 +247,9 @@ def expected_backup(path, digest):
     """Read the backup, which must be the only one in its directory and have the verified checksum."""
     if os.path.basename(sole_backup(os.path.dirname(path))) != os.path.basename(path):
         raise FleetError("{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup")
-    if sha256(path) != digest:
+    if digest_of(path) != digest:
         raise FleetError(
-            "{0} has the SHA-256 {1}".format(path_text(path), sha256(path)),
+            "{0} has the SHA-256 {1}".format(path_text(path), digest_of(path)),
             digest + ", as when it was verified",
             "take a new backup with the old version",
         )
@@ -283,7 +283,7 @@ def refuse_stale(raft, digest):
             "the metastore of 0.10 or 0.11, which the backup was taken from",
             "correct meta_dir, or restore the directory from a backup",
         )
-    found = sha256(raft)
+    found = digest_of(raft)
     if found != digest:
         raise FleetError(
             "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(path_text(raft), found),

@@ -13,7 +13,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import gzip
-import hashlib
 import io
 import json
 import os
@@ -26,8 +25,9 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     BYTES,
     fields,
@@ -144,12 +144,7 @@ def make_empty(dest):
 def write_marker(dest, content):
     # type: (str, Dict[str, Any]) -> None
     """Write the marker last and atomically. It means that the backup is verified and synced."""
-    path = os.path.join(dest, MARKER)
-    with open(path + ".new", "w") as stream:
-        json.dump(content, stream, sort_keys=True)
-        stream.flush()
-        os.fsync(stream.fileno())
-    os.rename(path + ".new", path)
+    write_json(os.path.join(dest, MARKER), content, durable=True)
     os.remove(os.path.join(dest, UNFINISHED))
 
 
@@ -179,11 +174,7 @@ def digest(path):
     """Return the size and SHA-256 of a file, or None if it is missing."""
     if not os.path.isfile(path):
         return None
-    hasher = hashlib.sha256()
-    with open(path, "rb") as stream:
-        for piece in iter(lambda: stream.read(PIECE), b""):
-            hasher.update(piece)
-    return {"bytes": os.path.getsize(path), "sha256": hasher.hexdigest()}
+    return {"bytes": os.path.getsize(path), "sha256": digest_of(path)}
 
 
 def broken(path, what):

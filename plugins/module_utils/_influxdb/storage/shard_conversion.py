@@ -31,8 +31,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     path_text,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import file_format
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import (
+    file_format,
+    subdirectories,
+)
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -392,15 +394,10 @@ def places(data):
     """Return DATABASE/POLICY/NAME of every entry at the level of shards."""
     return [
         os.path.join(database, policy, name)
-        for database in _folders(data)
-        for policy in _folders(os.path.join(data, database))
+        for database in subdirectories(data)
+        for policy in subdirectories(os.path.join(data, database))
         for name in list_dir(os.path.join(data, database, policy))
     ]
-
-
-def _folders(path):
-    # type: (str) -> List[str]
-    return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def _is_shard_file(path):

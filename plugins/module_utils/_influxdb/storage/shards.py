@@ -42,7 +42,7 @@ DIRECTORY_OPTIONS = {
     "data_dir": {"type": "path", "default": "/var/lib/influxdb/data"},
     "wal_dir": {"type": "path", "default": "/var/lib/influxdb/wal"},
 }  # type: Dict[str, Dict[str, Any]]
-"""The options of the documentation fragment influxdb_folders."""
+"""The options of the documentation fragment influxdb_directories."""
 
 FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
 
@@ -214,6 +214,12 @@ class Tree(object):
             "foreign": None if self._expected == (None, None) else self._foreign_count,
             "first_foreign": path_text(self._foreign[0]) if self._foreign else None,
         }
+
+
+def subdirectories(path):
+    # type: (str) -> List[str]
+    """Return the names of the databases in a data directory, or of the policies in a database."""
+    return [name for name in list_dir(path) if name != SERIES and os.path.isdir(os.path.join(path, name))]
 
 
 def find_shards(data, wal):

@@ -15,7 +15,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import metastore_in
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
@@ -76,7 +76,7 @@ def host(tmp_path, monkeypatch):
 
 def metastore(host, **changes):
     values = {name + "_dir": host.path(name) for name in ("meta", "data", "wal")}
-    values.update(backup=host.path("backup", "meta.00"), sha256=sha256(files.META), raft_sha256=RAFT_SHA256)
+    values.update(backup=host.path("backup", "meta.00"), sha256=digest_of(files.META), raft_sha256=RAFT_SHA256)
     values.update(program="/usr/bin/influxd", owner=str(os.geteuid()), group=str(os.getegid()))
     return dict(values, **changes)
 

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
@@ -94,7 +94,7 @@ def test_a_backup_is_taken_and_proved(params):
         "changed": True,
         "path": os.path.join(folder, "meta.00"),
         "sha256": hashlib.sha256(files.meta_00()).hexdigest(),
-        "raft_sha256": sha256(raft(params)),
+        "raft_sha256": digest_of(raft(params)),
         "taken_at": 1795243800,
         "attempts": 1,
         "counts": {
@@ -151,7 +151,7 @@ def test_metadata_that_changes_meanwhile_is_backed_up_again(params):
     program = Program(before=lambda number: change_metadata(params) if number < 3 else None)
     result = run(params, program)
     assert (result["attempts"], len(program.ran)) == (3, 3)
-    assert result["raft_sha256"] == sha256(raft(params))
+    assert result["raft_sha256"] == digest_of(raft(params))
     folders = [argv[-1] for argv in program.ran]
     assert os.path.dirname(result["path"]) == folders[-1]
     assert sorted(os.listdir(params["dest"])) == [os.path.basename(folders[-1]), "verified.json"]

@@ -16,7 +16,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import sha256
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
@@ -77,8 +77,8 @@ def site(tmp_path):
     meta = os.path.realpath(str(tmp_path / "influxdb" / "meta"))
     return {
         "backup": str(tmp_path / "backup" / "meta.00"),
-        "sha256": sha256(files.META),
-        "raft_sha256": sha256(os.path.join(meta, "raft.db")),
+        "sha256": digest_of(files.META),
+        "raft_sha256": digest_of(os.path.join(meta, "raft.db")),
         "keep": str(tmp_path / "state" / "meta-before"),
         "owner": str(os.geteuid()),
         "group": str(os.getegid()),
@@ -124,7 +124,7 @@ def test_the_metastore_is_restored(site):
     assert result == {
         "changed": True,
         "path": os.path.join(site["meta_dir"], "meta.db"),
-        "sha256": sha256(os.path.join(site["meta_dir"], "meta.db")),
+        "sha256": digest_of(os.path.join(site["meta_dir"], "meta.db")),
         "kept": os.path.join(os.path.realpath(site["keep"]), "former"),
         "counts": {
             "databases": 4,
@@ -224,7 +224,7 @@ def test_a_backup_that_is_not_the_proved_one(site):
 @pytest.mark.parametrize("name", sorted(set(os.listdir(files.DAMAGED)) - {"onebyte.meta.00"}))
 def test_a_damaged_backup_even_if_it_is_the_expected_one(site, name):
     shutil.copy(os.path.join(files.DAMAGED, name), site["backup"])
-    assert "not a valid metastore" in refused(site, sha256=sha256(site["backup"]))
+    assert "not a valid metastore" in refused(site, sha256=digest_of(site["backup"]))
 
 
 def test_metadata_that_changed_since_the_backup(site):
@@ -255,7 +255,7 @@ def test_a_copy_of_another_state_is_not_replaced(site):
     run(site, Program())
     assert metastore_restore.put_back(site["meta_dir"], site["keep"]) is True
     write(os.path.join(site["meta_dir"], "raft.db"), b"the old release went on")
-    digest = sha256(os.path.join(site["meta_dir"], "raft.db"))
+    digest = digest_of(os.path.join(site["meta_dir"], "raft.db"))
     assert "another state" in refused(site, raft_sha256=digest)
     assert run(site, Program(), raft_sha256=digest, keep=site["keep"] + "-2")["changed"] is True
 

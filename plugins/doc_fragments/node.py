@@ -1,0 +1,35 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Documentation of the modules that run on a node."""
+
+from __future__ import annotations
+
+
+class ModuleDocFragment:
+    DOCUMENTATION = r"""
+options: {}
+attributes:
+  platform:
+    support: full
+    platforms: posix
+    description: Runs on a Linux node, normally as root. Needs only the standard library of Python 2.7, or of 3.6 or later.
+"""
+
+    STATE_DIR = r"""
+options:
+  state_dir:
+    description: The node's state directory. Modules that write to it create it with mode 0700.
+    type: path
+    default: /var/lib/dbfleet
+"""
+
+    BINARY = r"""
+options:
+  binary:
+    description:
+      - For InfluxDB installed from a tar archive, the path of C(influxd) or C(influxd-meta), as M(dbfleet.upgrade.node_info) returns it.
+      - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
+    type: path
+"""
