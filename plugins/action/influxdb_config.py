@@ -129,7 +129,7 @@ class ActionModule(ActionBase):
         done = self._low_level_execute_command(command([program, "config", "-config", path], quiet))
         if done["rc"] != 0:
             said = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
-            raise FleetError(f"{program} does not read {path}: {said}", expected, remedy)
+            raise FleetError(f"{program} rejects {path}: {said}", expected, remedy)
         return str(done["stdout"])
 
     def _read(self, path: str, task_vars: dict[str, Any]) -> str:

@@ -59,7 +59,7 @@ def judge(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callabl
             raise FleetError(
                 f"The node is locked by {holder(lock)}, which is running on this controller",
                 expected,
-                f"wait until it ends, or end process {theirs['pid']} and run again",
+                f"wait until it ends, or kill process {theirs['pid']} and run again",
             )
         return
     if args["break_lock"]:

@@ -30,16 +30,16 @@ STEPS = {
     "look": "inspecting the node",
     "verify": "verifying the staged package",
     "fresh": "comparing the metastore with its backup",
-    "keep_files": "keeping copies",
+    "keep_files": "backing up files",
     "install": "installing the package",
-    "place_files": "putting files in place",
+    "place_files": "installing the configuration files",
     "service": "restoring the service's unit and ownership",
     "reload": "reloading the service manager",
     "snapshot": "preparing the snapshot",
     "restore": "finishing an interrupted restore",
     "undo_restore": "restoring the snapshot",
     "stop": "stopping the service",
-    "copy_ahead": "backing up settled files",
+    "copy_ahead": "backing up unchanged files",
     "copy_keep": "backing up the stopped service's files",
     "shards": "converting shards",
     "metastore": "restoring the metastore",
@@ -152,8 +152,8 @@ class Follower(Reconnecting):
     def _late(self, answer: Answer) -> Answer:
         step = STEPS.get(answer.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not ended after {self.timeout:.0f} seconds; it is at: {step}. It continues on the node. "
-            "What to do: call again with the same id and state to wait for its end."
+            f"The swap has not finished after {self.timeout:.0f} seconds; current step: {step}. It continues on the node. "
+            "What to do: call again with the same id and state to keep waiting."
         )
         return dict(answer, failed=True, msg=message, disconnected=round(self.disconnected, 1))
 

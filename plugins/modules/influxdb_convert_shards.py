@@ -137,7 +137,7 @@ def _restore(work, check_mode):
     # type: (Conversion, bool) -> Dict[str, Any]
     back = [path_text(place) for place in work.undoable()]
     stay = [] if check_mode else work.undo()
-    notes = ["{0} stays in the format tsm1: it was written to since".format(path_text(place)) for place in stay]
+    notes = ["{0} stays tsm1 because of later writes".format(path_text(place)) for place in stay]
     return {"changed": bool(back), "shards": back, "notes": notes}
 
 

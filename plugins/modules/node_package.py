@@ -37,7 +37,7 @@ options:
     description: Architecture of the package. Defaults to the node's.
     type: str
   dest:
-    description: The directory that receives the package, below the state directory. Made with mode 0700.
+    description: The directory that receives the package, below the state directory. Created with mode 0700.
     type: path
     required: true
   sources:

@@ -76,7 +76,7 @@ class Reconnecting:
         while True:
             begun = self.clock()
             if not self.driven():
-                raise AnsibleActionFail(f"ansible-playbook was ended. {self.goes_on[0].upper()}{self.goes_on[1:]}")
+                raise AnsibleActionFail(f"ansible-playbook has exited. {self.goes_on[0].upper()}{self.goes_on[1:]}")
             try:
                 answer = self._ask(lost_at is not None)
             except AnsibleConnectionFailure:

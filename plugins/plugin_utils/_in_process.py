@@ -72,7 +72,7 @@ class ProgressAction(ApiAction):
 
         def tell(progress: Answer) -> None:
             if not playbook_alive():
-                raise AnsibleActionFail("ansible-playbook was ended")
+                raise AnsibleActionFail("ansible-playbook has exited")
             if time.monotonic() - said[0] >= QUIET:
                 said[0] = time.monotonic()
                 Display().display(f"{name}  {self.what}: {self._all_words(progress)}")

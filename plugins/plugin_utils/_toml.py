@@ -78,7 +78,7 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
         place = f"line {error.line}, column {error.col + 1}"
         reason = re.sub(r" at line \d+ col \d+$", "", str(error))
     except TOMLKitError as error:
-        place, reason = "a place that the parser does not name", str(error)
+        place, reason = "an unknown position", str(error)
     else:
         if _UNREADABLE not in str(document.unwrap()):
             return document
@@ -87,7 +87,7 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
     raise FleetError(
         f"{what} is not valid TOML at {place}: {reason}",
         "TOML 1.0 in UTF-8",
-        "correct that line, and see that the service starts with it",
+        "correct that line, and check that the service starts with it",
     )
 
 

@@ -59,7 +59,7 @@ def release(text: str) -> Release:
     """Return a version's components, such as (1, 4, 3). For InfluxDB Enterprise, return those of the embedded InfluxDB."""
     version = parse(str(text))
     if version is None:
-        raise FleetError(f"{text!r} is not a version", "a release such as 1.4.3", "correct the version")
+        raise FleetError(f"{text!r} is not a version", "a version such as 1.4.3", "correct the version")
     return version.base
 
 

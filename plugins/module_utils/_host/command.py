@@ -33,7 +33,7 @@ def run_command(argv, environ=None, data=None):
     env.update(environ or {})
     try:
         with open(os.devnull, "rb") as nothing:
-            # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
+            # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
             process = subprocess.Popen(  # pylint: disable=ansible-bad-function
                 argv,
                 stdin=nothing if data is None else subprocess.PIPE,

@@ -60,7 +60,7 @@ def verify(dest):
         copy = os.path.join(dest, entry["copy"])
         if not os.path.isfile(copy) or digest_of(copy) != entry["sha256"]:
             raise FleetError(
-                "The kept copy {0} of {1} is missing or damaged".format(copy, entry["path"]),
+                "The backup {0} of {1} is missing or damaged".format(copy, entry["path"]),
                 "sha256 " + entry["sha256"],
                 "move {0} aside and run again: a new copy is taken while the node still runs the old version".format(dest),
             )

@@ -54,7 +54,7 @@ def launch(argv, log):
         close_on_exec(nothing.fileno())
         close_on_exec(output.fileno())
         python3 = sys.version_info[0] >= 3
-        # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
+        # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
         return subprocess.Popen(  # pylint: disable=ansible-bad-function
             argv,
             stdin=nothing,

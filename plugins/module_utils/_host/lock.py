@@ -169,7 +169,7 @@ def _refusal(lock, age):
 def _other_target(lock, claim):
     # type: (Dict[str, Any], Dict[str, Any]) -> FleetError
     return FleetError(
-        "The node was left unfinished by {0}, which no longer runs, and this run goes to {1}".format(
+        "The node was left unfinished by {0}, which no longer runs, and this run targets {1}".format(
             holder(lock), claim["target"]
         ),
         "the same target, {0}: only that run can be resumed".format(lock.get("target")),
@@ -184,7 +184,7 @@ def holder(lock):
     # type: (Dict[str, Any]) -> str
     """Describe a lock's run, user, controller, target and start time."""
     if lock.get("unreadable"):
-        return "a file that cannot be read as a lock"
+        return "an unreadable lock file"
     controller = lock.get("controller") or {}
     return "run {0} (user {1}, process {2} on {3}, target {4}, since {5})".format(
         lock["run_id"],

@@ -133,7 +133,7 @@ def _variables(then, now):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
     """Compare the environment if it is readable. Only names are reported, because values may be secret."""
     changed = [name for name in sorted(then) if now and now.get(name, "") != then[name]]
-    return ["{0} would have another value than it has now".format(", ".join(changed))] if changed else []
+    return ["{0} would change".format(", ".join(changed))] if changed else []
 
 
 def _limit(wanted, limits):

@@ -62,7 +62,7 @@ def failure(states):
     if last.failed:
         return "the service failed"
     if not last.running and not last.restarting:
-        return "the service ended"
+        return "the service exited"
     pids = [state.pid for state in states if state.pid]
     changes = sum(1 for before, after in zip(pids, pids[1:]) if before != after)
     if changes + sum(1 for state in states if state.restarting) >= 2:

@@ -26,7 +26,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 TLS_FAILURES = (
     (
         r"doesn't match|mismatch",
-        "its certificate belongs to another name",
+        "its certificate is for another host name",
         "set host to a name that is in the certificate",
     ),
     (r"has expired", "its certificate has expired", "renew the certificate of the server"),
@@ -68,7 +68,7 @@ def targets(params, option):
     # type: (Dict[str, Any], str) -> List[Dict[str, Any]]
     """Return target() for each server in a list option, which must not be empty."""
     if not params[option]:
-        raise FleetError("{0} is empty".format(option), "the address of every node", "name them", reason="server")
+        raise FleetError("{0} is empty".format(option), "the address of every node", "list at least one server", reason="server")
     return [target(params, server) for server in params[option]]
 
 
@@ -125,7 +125,7 @@ def unreachable(url, words, server):
     # type: (str, str, str) -> FleetError
     """Return the error for a failed connection. words: the cause; server: the expected product."""
     return FleetError(
-        "{0} does not answer: {1}".format(url, words),
+        "{0} does not respond: {1}".format(url, words),
         server,
         "start it, or check host, port, ssl and firewall; timeout is in seconds",
         reason="unreachable",
@@ -157,5 +157,5 @@ def parsing(url, question, expected, remedy):
     try:
         yield
     except (ValueError, KeyError, AttributeError, TypeError) as error:
-        found = "The answer of {0} to {1} cannot be understood: {2!r}".format(url, question, error)
+        found = "The response of {0} to {1} cannot be understood: {2!r}".format(url, question, error)
         raise FleetError(found, expected, remedy, reason="server")

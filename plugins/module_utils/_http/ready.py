@@ -56,7 +56,7 @@ def plain_version(text):
 def describe(answer):
     # type: (Answer) -> str
     if answer.error:
-        return "no answer ({0})".format(answer.error)
+        return "no response ({0})".format(answer.error)
     return "status {0}, version {1}".format(answer.status, answer.version or "not given")
 
 
@@ -82,7 +82,7 @@ class Probe(object):
         # type: (str, str, str, Optional[str], Optional[str], Optional[str], float) -> None
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise FleetError("{0!r} is no URL to poll".format(url), "http://HOST:PORT/PATH or https://HOST:PORT/PATH")
+            raise FleetError("{0!r} is not a valid URL".format(url), "http://HOST:PORT/PATH or https://HOST:PORT/PATH")
         self.url = url
         self.version = plain_version(version)
         self.timeout = timeout
@@ -126,7 +126,7 @@ class Probe(object):
         connection.request("GET", self._target, headers={"Connection": "close"})
         response = connection.getresponse()
         if response.version < 10:  # Python 2.7 accepts any text as an HTTP 0.9 response
-            raise HTTPException("not an answer of HTTP")
+            raise HTTPException("not an HTTP response")
         in_body_of = self._field if response.status != 401 else None
         said = in_body(response.read(BODY_LIMIT), in_body_of) if in_body_of else response.getheader(self._header)
         return Answer(response.status, plain_version(said), "")
@@ -190,7 +190,7 @@ def wait_ready(probe, clock, sleep, failing):
             raise FleetError("{0}: {1}".format(_wanted(probe), reason))
         reason = failing()
         if not reason and clock() >= deadline:
-            reason = "not ready after {0:.0f} seconds, last answer of {1}: {2}".format(probe.timeout, probe.url, describe(answer))
+            reason = "not ready after {0:.0f} seconds, last response from {1}: {2}".format(probe.timeout, probe.url, describe(answer))
         if not reason:
             sleep(POLL_PAUSE)
 

@@ -124,7 +124,7 @@ def stopped(notes, patience, now, sleep):
     record = notes.read()
     if not record:
         raise FleetError(
-            "There is no watch at {0}".format(notes.path), "one that was begun with state=started", "look at path"
+            "There is no watch at {0}".format(notes.path), "a watch started with state=started", "check path"
         )
     notes.end()
     deadline = now() + patience

@@ -96,7 +96,7 @@ class Row(dict):  # type: ignore[type-arg]
     def __missing__(self, column):
         # type: (str) -> Any
         raise FleetError(
-            "The server shows no column {0}, but {1}".format(column, to_native(u", ".join(sorted(self)))),
+            "The response has no column {0}, only {1}".format(column, to_native(u", ".join(sorted(self)))),
             "the columns of InfluxDB 0.10 to 1.x",
             "check that host and port are those of such a server",
             reason="server",
@@ -259,7 +259,7 @@ def _refused(error, text):
         )
     return FleetError(
         "The server returned {0!r} for {1}".format(error, to_native(text)[:200]),
-        "an answer",
+        "a successful response",
         "check the server's log",
         reason="server",
     )
@@ -286,8 +286,8 @@ def _explained(url):
         raise _rejected(url, error.code, connection.error_text(error.content))
     except InfluxDBServerError as error:
         raise FleetError(
-            "{0} fails: {1}".format(url, connection.error_text(error.args[0])),
-            "an answer",
+            "{0} returned an error: {1}".format(url, connection.error_text(error.args[0])),
+            "a successful response",
             "check the server's log",
             reason="server",
         )
@@ -305,9 +305,9 @@ def _rejected(url, code, text):
     if code in (401, 403):
         return _no_admin(text)
     if "HTTPS server" in text:
-        return FleetError("{0} speaks HTTPS".format(url), "plain HTTP", "set ssl to true", reason="tls")
+        return FleetError("{0} uses HTTPS".format(url), "plain HTTP", "set ssl to true", reason="tls")
     return FleetError(
-        "{0} answers {1}: {2}".format(url, code, text), "an answer", "check the server's log", reason="server"
+        "{0} responded with {1}: {2}".format(url, code, text), "a successful response", "check the server's log", reason="server"
     )
 
 

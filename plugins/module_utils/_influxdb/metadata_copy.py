@@ -173,7 +173,7 @@ class Plan(object):
             if query["name"] not in known:
                 self.steps.append((what, query["query"]))
             elif query["query"] != known[query["name"]]:
-                self.different.append(u"{0} has another text".format(what))
+                self.different.append(u"{0} has a different query".format(what))
 
     def user(self, wanted, databases):
         # type: (Found, Any) -> None
@@ -188,7 +188,7 @@ class Plan(object):
             text = u"CREATE USER {0} WITH PASSWORD {1}".format(quote(name), literal(to_text(self._passwords[name])))
             self.steps.append((what, text + (u" WITH ALL PRIVILEGES" if wanted["admin"] else u"")))
         elif existing["admin"] != wanted["admin"]:
-            self.different.append(u"{0} is {1} administrator".format(what, u"an" if existing["admin"] else u"no"))
+            self.different.append(u"{0} is {1} administrator".format(what, u"an" if existing["admin"] else u"not an"))
         has = (existing or {"grants": {}})["grants"]
         for database in sorted(databases.intersection(wanted["grants"])):
             right, other = wanted["grants"][database], has.get(database, NONE)

@@ -271,7 +271,7 @@ def refused(request, answer):
             return FleetError(found, expected, remedy, reason=reason)
     if answer.code == 401:
         return FleetError(found, "a cluster administrator", "correct username and password", reason="credentials")
-    return FleetError(found, "an answer", "see the log of the server", reason="server")
+    return FleetError(found, "a successful response", "see the log of the server", reason="server")
 
 
 def release(version):

@@ -34,7 +34,7 @@ DATA_FILES = (".log", ".ldb", ".sst", ".mdb")
 
 REMEDIES = {
     "raft-missing": "restore 0.7's raft directory from the backup, remove every MIGRATED file, and migrate again",
-    "migrating": "wait until it is over (influxdb_migrate_data), then run again",
+    "migrating": "wait for it to finish (influxdb_migrate_data), then run again",
     "unmarked": "migrate them first (influxdb_migrate_data), and move away directories that are not shards",
     "not-migrated": (
         "compare the data with that of 0.7 (influxdb_legacy_fingerprint). If it differs, remove the MIGRATED files of these "
@@ -161,7 +161,7 @@ class MigratedShards(object):
         if unmarked:
             raise _failure(
                 "unmarked",
-                "{0} of {1} shards are not migrated: {2}".format(len(unmarked), len(self._shards), _some(unmarked)),
+                "{0} of {1} not migrated: {2}".format(len(unmarked), plural(len(self._shards), "shard"), _some(unmarked)),
                 "a file MIGRATED with the line done. in each of them",
                 unmarked=unmarked,
             )

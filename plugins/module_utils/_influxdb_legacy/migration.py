@@ -82,8 +82,8 @@ def go_duration(text):
 def too_late(limit, done, total):
     # type: (float, int, int) -> FleetError
     """Return the error for a migration that exceeds limit seconds."""
-    found = "After {0:.0f} seconds {1} of {2} shards are migrated".format(limit, done, total)
-    return _failure("limit", found, "all of them by then")
+    found = "Timed out after {0:.0f} s with {1} of {2} migrated".format(limit, done, plural(total, "shard"))
+    return _failure("limit", found, "a complete migration")
 
 
 class Migration(object):
@@ -199,7 +199,7 @@ class Migration(object):
 
     def _counted(self):
         # type: () -> str
-        return "{0} of {1} shards are migrated".format(len(self._marked()), len(self._marks))
+        return "it had migrated {0} of {1}".format(len(self._marked()), plural(len(self._marks), "shard"))
 
     def _result(self, changed):
         # type: (bool) -> Dict[str, Any]
@@ -236,7 +236,7 @@ class Migration(object):
             if self._marks and not known:
                 found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
             elif missing:
-                found = "The server does not know {0}".format(name_list(missing, SHOWN))
+                found = "The server is missing {0}".format(name_list(missing, SHOWN))
         if found:
             raise _failure("raft-missing", found, "all databases of 0.7, because shards are marked even if some are skipped")
 

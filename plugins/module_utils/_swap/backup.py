@@ -126,8 +126,8 @@ class Backup(object):
     def _damaged(self, copy):
         # type: (str) -> FleetError
         return FleetError(
-            "the kept copy {0} is missing or was changed since it was made".format(self._path(copy)),
-            remedy="bring it back from a backup of the node, or move {0} away if nothing has to be restored".format(self.folder),
+            "the backup {0} is missing or was changed since it was made".format(self._path(copy)),
+            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(self.folder),
         )
 
     def files_as_before(self):

@@ -114,7 +114,7 @@ def _validate_backup(site):
     kept, back = site.copies.before()["package"]["version"], site.request.rollback_package
     if back and back.version != kept:
         raise FleetError(
-            "rollback_package is version {0}, but the copies in {1} belong to {2}".format(back.version, site.copies.folder, kept),
+            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, site.copies.folder, kept),
             "version {0}".format(kept),
         )
 
@@ -132,7 +132,7 @@ def _serves(site, look):
     if old and not site.node.old_probe.passes(look.old_answer):
         raise FleetError(
             "the old version is not ready at {0}: {1}".format(site.node.old_probe.url, describe(look.old_answer)),
-            "a 2xx answer{0}".format(" of version " + site.node.old_probe.version if site.node.old_probe.version else ""),
+            "a 2xx response{0}".format(" of version " + site.node.old_probe.version if site.node.old_probe.version else ""),
             "correct rollback_ready, or repair the node first",
         )
 
@@ -161,7 +161,7 @@ def _paths_exist(site):
             raise FleetError("the file {0} for {1} does not exist".format(spec.src, spec.dest), remedy="stage it first")
     for path in site.request.keep if not site.copies.has_kept() and site.request.put_back != "always" else []:
         if not os.path.exists(path):
-            raise FleetError("{0} is to be kept and does not exist".format(path), "a file or directory of the old version")
+            raise FleetError("{0} cannot be backed up because it does not exist".format(path), "a file or directory of the old version")
 
 
 def _require_disk_space(site):
@@ -176,7 +176,7 @@ def _require_disk_space(site):
     free = room.f_bavail * room.f_frsize
     if free < needed:
         raise FleetError(
-            "{0} has {1} MiB free".format(directory, free >> 20), "{0} MiB for the copies".format(needed >> 20), "free disk space"
+            "{0} has {1} MiB free".format(directory, free >> 20), "{0} MiB for the backup".format(needed >> 20), "free disk space"
         )
 
 

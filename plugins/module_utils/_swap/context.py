@@ -207,7 +207,7 @@ class Context(object):
         self.node.service.stop_by_script()
         if self.node.processes.alive(before):
             raise FleetError(
-                "the service {0} was stopped, and its process {1} is still there".format(self.node.service.name, before.pid),
+                "the service {0} was stopped, and its process {1} is still running".format(self.node.service.name, before.pid),
                 "no process of the old version",
                 "stop the process manually, because this service did not start it, and run again",
             )

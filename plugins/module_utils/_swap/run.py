@@ -88,7 +88,7 @@ class Call(object):
                     *[holder.get(key) for key in ("id", "state", "pid")]
                 ),
                 "no swap, or {0} with state {1}".format(self.request.id, self.request.state),
-                "wait for its end and call again",
+                "wait for it to finish and call again",
             )
         return self._follow(holder["run"], wait)
 

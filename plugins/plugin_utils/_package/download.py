@@ -101,7 +101,7 @@ def get(url: str, verify: bool | str, limit: _limits.Limit, require_tls: bool = 
             url, headers=headers, stream=True, timeout=_CONNECT_AND_READ_SECONDS, verify=verify
         ) as response:
             if response.status_code != 200:
-                raise _failure(url, f"the server answered {response.status_code} {response.reason}")
+                raise _failure(url, f"the server responded with {response.status_code} {response.reason}")
             if require_tls:
                 _require_tls([step.url for step in (*response.history, response)], verify)
             yield from _body(response, without_user(url), limit)

@@ -36,7 +36,7 @@ def read_installer(path: str, head: bytes) -> Installer:
     if not head.startswith(PROGRAMS):
         raise FleetError(
             f"{path} is not an executable",
-            "the installer as IBM offered it",
+            "IBM's original installer",
             "Check where it came from and fetch it again",
         )
     match = _NAME.fullmatch(os.path.basename(path))

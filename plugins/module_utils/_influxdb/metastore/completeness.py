@@ -54,7 +54,7 @@ def differences(shown, found):
     backup = found_facts(container_to_text(found))
     return (
         ["{0} is missing".format(_named(key)) for key in sorted(set(server) - set(backup))]
-        + ["{0} is not one that the server shows".format(_named(key)) for key in sorted(set(backup) - set(server))]
+        + ["{0} is not on the server".format(_named(key)) for key in sorted(set(backup) - set(server))]
         + [text for key in sorted(set(server) & set(backup)) for text in _unequal(_named(key), server[key], backup[key])]
     )
 
@@ -70,7 +70,7 @@ def _unequal(name, server, backup):
     for key in sorted(server):
         if server[key] is not None and server[key] != backup[key]:
             pair = [to_native(u"{0}".format(side[key])) for side in (server, backup)]
-            yield "{0} has another {1}: the server shows {2}, the backup {3}".format(name, key, *pair)
+            yield "{0} has a different {1}: the server shows {2}, the backup {3}".format(name, key, *pair)
 
 
 def shown_facts(metadata):
@@ -83,7 +83,7 @@ def shown_facts(metadata):
                 "duration": nanoseconds(policy["duration"]),
                 "shard group duration": policy["shard_group_duration"] and nanoseconds(policy["shard_group_duration"]),
                 "number of replicas": policy["replica_n"],
-                "use as default": policy["default"],
+                "default flag": policy["default"],
             }
         for one in database["subscriptions"]:
             _add_subscription(facts, database["name"], one["policy"], one)
@@ -100,7 +100,7 @@ def found_facts(metastore):
                 "duration": policy["duration_ns"],
                 "shard group duration": policy["shard_group_duration_ns"],
                 "number of replicas": policy["replica_n"],
-                "use as default": policy["name"] == database["default_policy"],
+                "default flag": policy["name"] == database["default_policy"],
             }
             for one in policy["subscriptions"]:
                 _add_subscription(facts, database["name"], policy["name"], one)
@@ -125,7 +125,7 @@ def _add_subscription(facts, database, policy, one):
 def _add_users(facts, users):
     # type: (Facts, List[Dict[str, Any]]) -> Facts
     for user in users:
-        facts["user", user["name"]] = {"role of administrator": user["admin"]}
+        facts["user", user["name"]] = {"admin flag": user["admin"]}
         for database, privilege in user["grants"].items():
             facts["grant", user["name"], database] = {"privilege": privilege}
     return facts

@@ -146,10 +146,10 @@ def _split(content):
     # type: (bytes) -> Tuple[bytes, bytes]
     """Metastore and node.json: magic, length, metastore, length, node.json (services/snapshotter/service.go, 0.10 to 1.8)."""
     if len(content) < 24 or LENGTH.unpack_from(content)[0] != MAGIC:
-        raise ValueError("it does not begin as a metastore backup")
+        raise ValueError("it has no metastore backup header")
     length = LENGTH.unpack_from(content, 8)[0]
     if 24 + length > len(content):
-        raise ValueError("it is cut off")
+        raise ValueError("it is truncated")
     if 24 + length + LENGTH.unpack_from(content, 16 + length)[0] != len(content):
         raise ValueError("its lengths do not add up to its size")
     return content[16 : 16 + length], content[24 + length :]
@@ -235,9 +235,9 @@ def _check_numbers(what, numbers, highest):
     # type: (str, List[int], int) -> None
     """Ids must be unique and at most the stored maximum, which yields the next id (services/meta/data.go, CreateShardGroup)."""
     if len(set(numbers)) != len(numbers):
-        raise ValueError("it has two {0} of the same number".format(what))
+        raise ValueError("it has two {0} with the same id".format(what))
     if numbers and max(numbers) > highest:
-        raise ValueError("it has {0} up to {1}, and says that there are none above {2}".format(what, max(numbers), highest))
+        raise ValueError("it has {0} up to {1}, but its highest id is {2}".format(what, max(numbers), highest))
 
 
 # Protobuf
@@ -257,7 +257,7 @@ def _decode(message, name, schema):
     for number, kind, value in fields(message):
         field = known.get(number)
         if field and field.kind != kind:
-            raise ValueError("it is damaged ({0} in a {1} is of the kind {2})".format(field.name, name, kind))
+            raise ValueError("it is damaged ({0} in a {1} has wire type {2})".format(field.name, name, kind))
         if field:
             found[field.name].append(field.read(value))
     return {field.name: _counted(found[field.name], field, name) for field in schema}
@@ -285,16 +285,16 @@ def fields(message):
             length, at = (FIXED[kind], at) if kind in FIXED else _length(message, at, kind)
             value, at = message[at : at + length], at + length
         if at > len(message):
-            raise ValueError("it is cut off")
+            raise ValueError("it is truncated")
         if key < 8:
-            raise ValueError("it is damaged (field of number 0)")
+            raise ValueError("it is damaged (field number 0)")
         yield key >> 3, kind, value
 
 
 def _length(message, at, kind):
     # type: (bytes, int, int) -> Tuple[int, int]
     if kind != BYTES:
-        raise ValueError("it is damaged (field of kind {0})".format(kind))
+        raise ValueError("it is damaged (unknown wire type {0})".format(kind))
     return _varint(message, at)
 
 
@@ -306,7 +306,7 @@ def _varint(message, at):
         if byte < 128 and value < 1 << 64:
             return value, at
         shift += 7
-    raise ValueError("it is cut off")
+    raise ValueError("it is truncated")
 
 
 def _signed(value):
@@ -326,7 +326,7 @@ def _text(value):
 def _privilege(value):
     # type: (int) -> str
     if value >= len(PRIVILEGES):
-        raise ValueError("it has a privilege of the unknown number {0}".format(value))
+        raise ValueError("it has an unknown privilege {0}".format(value))
     return PRIVILEGES[value]
 
 

@@ -94,7 +94,7 @@ class OriginalCopy(object):
         """Fail if an existing copy differs from the current directory. The copy is never replaced."""
         if os.path.isdir(self.former) and not self.is_interrupted() and tools.survey(self.former) != tools.survey(meta):
             raise FleetError(
-                "{0} holds another state of {1} than the current one".format(path_text(self.former), path_text(meta)),
+                "{0} is a copy of an earlier state of {1}".format(path_text(self.former), path_text(meta)),
                 "a new directory, or a copy of the current state",
                 "set keep to another directory",
             )
@@ -196,7 +196,7 @@ class Restore(object):
         """Check that meta.db equals the backup and that raft.db is gone. Return the metastore's index."""
         if os.path.exists(self.raft):
             raise FleetError(
-                "{0} is still there".format(path_text(self.raft)), "that the restore removes it, as that of 0.12 and later does"
+                "{0} still exists".format(path_text(self.raft)), "that the restore removes it, as that of 0.12 and later does"
             )
         found = load(self.meta_db)
         wrong = [part for part in RESTORED_PARTS if found[part] != self.metastore[part]]
@@ -221,8 +221,8 @@ class Restore(object):
             self.kept.put_back(self.meta)
         except EnvironmentError as second:
             raise FleetError(
-                "{0} The meta directory could not be put back: {1}".format(error, second),
-                remedy="run again, which puts it back first, or copy {0} to {1}".format(path_text(self.kept.former), path_text(self.meta)),
+                "{0} The meta directory could not be restored: {1}".format(error, second),
+                remedy="run again, which restores it first, or copy {0} to {1}".format(path_text(self.kept.former), path_text(self.meta)),
             )
 
     def result(self, changed, started):
@@ -301,7 +301,7 @@ def owner_of(owner, group):
         gid = int(group) if group.isdigit() else grp.getgrnam(group).gr_gid
     except KeyError as error:
         raise FleetError(
-            "This node does not know {0}".format(str(error).strip("'\"")),
+            "Unknown user or group: {0}".format(str(error).strip("'\"")),
             "the user and group of the service",
             "correct owner and group",
         )

@@ -237,9 +237,9 @@ def check_known(dest, metastore, expected, databases):
     known = {database["name"] for database in metastore["databases"]}
     for name in sorted(set(databases) | {shard[0] for shard in expected}):
         if name not in known:
-            raise broken(dest, "its metadata does not know the database {0!r}".format(name))
+            raise broken(dest, "its metadata does not list the database {0!r}".format(name))
     for name, policy, number in sorted(expected - shards_of(metastore))[:1]:
-        raise broken(dest, "its metadata does not know shard {0} of {1!r}, policy {2!r}".format(number, name, policy))
+        raise broken(dest, "its metadata does not list shard {0} of {1!r}, policy {2!r}".format(number, name, policy))
 
 
 def check_complete(dest, found, expected, data_dir):
@@ -355,7 +355,7 @@ def read_tar(path, opener):
         finally:
             stream.close()
     except (EnvironmentError, EOFError, ValueError, zlib.error, struct.error) as error:
-        raise broken(path, "it cannot be read to its end ({0})".format(error))
+        raise broken(path, "it cannot be read completely ({0})".format(error))
 
 
 def tar_members(stream):
@@ -377,7 +377,7 @@ def tar_members(stream):
         long_name = None
         stream.seek(padded, 1)
     if _block(stream).strip(b"\0"):
-        raise ValueError("no end mark")
+        raise ValueError("no end-of-archive marker")
 
 
 def _tar_size(header):
@@ -392,7 +392,7 @@ def _block(stream):
     # type: (BinaryIO) -> bytes
     block = stream.read(BLOCK)
     if len(block) != BLOCK:
-        raise ValueError("it is cut off")
+        raise ValueError("it is truncated")
     return block
 
 

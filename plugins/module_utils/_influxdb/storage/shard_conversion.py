@@ -19,6 +19,7 @@ import signal
 import stat
 import time
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
@@ -150,7 +151,7 @@ class Conversion(object):
             )
         if not self.program or not os.access(self.program, os.X_OK):
             raise FleetError(
-                "There is no program {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
+                "There is no binary {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
             )
         for folder, needed in self._space_needed(due).items():
             free = free_space(folder)["free"]
@@ -369,7 +370,7 @@ def convert_all(program, data, number, run_command):
     if result.rc:
         raise FleetError(
             "{0} failed (exit code {1}): {2}".format(program, result.rc, failure_text(result)),
-            "{0} converted shards".format(number),
+            plural(number, "converted shard"),
             REMEDY,
         )
     told = {name: int(count) for name, count in SUMMARY.findall(result.out)}
@@ -383,7 +384,7 @@ def convert_all(program, data, number, run_command):
             "{0} reports {1}".format(
                 program, ", ".join("{0}: {1}".format(*item) for item in sorted(told.items())) or "nothing"
             ),
-            "{0} shards converted, and as many points written as read".format(number),
+            "{0} converted, and as many points written as read".format(plural(number, "shard")),
             "inspect these shards before you retry; nothing was changed",
         )
     return {"points": told["Points written"], "filtered": filtered}

@@ -136,7 +136,7 @@ def owner_ids(user, group):
         return (pwd.getpwnam(user).pw_uid if user else None, grp.getgrnam(group).gr_gid if group else None)
     except KeyError as error:
         raise FleetError(
-            "This node does not know {0}".format(str(error).strip("'\"")),
+            "Unknown user or group: {0}".format(str(error).strip("'\"")),
             "the user and group of the service",
             "correct user and group",
         )
@@ -321,7 +321,7 @@ def bolt_value(stream, size, page, key):
         if not below:
             return None
         page = read_page(stream, size, below[-1])
-    raise ValueError("pages without end")
+    raise ValueError("the pages form a cycle")
 
 
 def leaf_items(page, count):

@@ -60,7 +60,7 @@ def sample_differences(before, after, now):
     for sample in before:
         if sample not in after and not expired(sample, now):
             yield to_native(
-                u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: other values'.format(
+                u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: values differ'.format(
                     **dict(sample, tags=json.dumps(sample["tags"], ensure_ascii=False, sort_keys=True))
                 )
             )

@@ -33,7 +33,7 @@ def members(path):
 def _each_member(path, look):
     # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
     """Call a function for each member, and read the package to its end."""
-    # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
+    # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
         ["dpkg-deb", "--fsys-tarfile", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
     )
@@ -46,7 +46,7 @@ def _each_member(path, look):
         broken = str(error)
     message = process.communicate()[1].decode("utf-8", "replace")
     if process.returncode != 0 or broken:
-        raise FleetError("{0} cannot be read to its end: {1}".format(path, message.strip() or broken))
+        raise FleetError("{0} cannot be read completely: {1}".format(path, message.strip() or broken))
 
 
 def _digest_member(archive, member, found):

@@ -77,7 +77,7 @@ def control_of(package):
             fields.setdefault(shown, []).append(package["relations"][field])
     lines = ["Package: " + package["name"], "Version: " + package["version"], "Architecture: " + package["arch"]]
     lines += ["{0}: {1}".format(field, ", ".join(values)) for field, values in fields.items()]
-    return "\n".join(lines + ["Maintainer: dbfleet", "Description: a question to dpkg", ""])
+    return "\n".join(lines + ["Maintainer: dbfleet", "Description: dependency check", ""])
 
 
 def problems_in(text, name):

@@ -78,7 +78,7 @@ class Debs(object):
         if done.rc != 0:
             raise FleetError(
                 "{0} cannot be unpacked: {1}".format(path, done.err.strip()),
-                "a whole package, and disk space beside it",
+                "a complete package, and disk space beside it",
                 "fix that and run again",
             )
 

@@ -68,7 +68,7 @@ def problem(line):
     if needed:
         wanted = " ".join(part for part in needed.groups()[:2] if part)
         if needed.group(3):
-            return {"relation": "", "found": "{0} needs {1}, which the new version does not bring".format(needed.group(4), wanted)}
+            return {"relation": "", "found": "{0} needs {1}, which the new version does not provide".format(needed.group(4), wanted)}
         return {"relation": "depends on " + needed.group(1), "found": "no installed package provides " + wanted}
     if conflict:
         other = conflict.group(3 if conflict.group(2) else 1)

@@ -111,7 +111,7 @@ class Rpms(object):
     def _entries(self, path):
         # type: (str) -> Iterator[rpm_file.Entry]
         """Yield a package's entries. rpm2cpio supports the same compressions as the node's rpm."""
-        # Runs without AnsibleModule too, whose run_command is what ansible-test would have.
+        # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function
             ["rpm2cpio", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
         )
@@ -126,7 +126,7 @@ class Rpms(object):
             broken = str(error)
         message = process.communicate()[1].decode("utf-8", "replace")
         if process.returncode != 0 or broken:
-            raise FleetError("{0} cannot be read to its end: {1}".format(path, message.strip() or broken))
+            raise FleetError("{0} cannot be read completely: {1}".format(path, message.strip() or broken))
 
     # Cache and repositories
 
@@ -153,7 +153,7 @@ class Rpms(object):
     def download(self, name, version, folder):
         # type: (str, str, str) -> str
         """Download a version and return its path."""
-        why = "there is neither dnf nor yum nor zypper"
+        why = "dnf, yum and zypper are all missing"
         names = {"folder": folder, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
         for argv in DOWNLOADS:
             answer = self.run([word.format(**names) for word in argv])

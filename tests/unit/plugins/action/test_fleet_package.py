@@ -183,8 +183,8 @@ def test_failures_say_what_was_found(package: dict[str, Any], arguments: dict[st
 @pytest.mark.parametrize(
     ("address", "expected"),
     [
-        ("http://{server}/none.deb", "the server answered 404 Not Found"),
-        ("http://me:hush@{server}/none.deb?token=hush", "the server answered 404 Not Found"),
+        ("http://{server}/none.deb", "the server responded with 404 Not Found"),
+        ("http://me:hush@{server}/none.deb?token=hush", "the server responded with 404 Not Found"),
         ("http://{server}/half.deb", "cannot be downloaded"),
         ("http://me:hush@127.0.0.1:1/x.deb?token=hush", "Connection refused"),
         ("https://{server}/x.deb?token=hush", "SSL"),

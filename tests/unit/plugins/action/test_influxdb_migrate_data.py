@@ -147,7 +147,7 @@ def test_the_limit_is_that_of_the_whole() -> None:
     result = node.follow(limit=50)
     assert [limit for limit, _start in node.asked] == [20.0, 20.0, 10.0] and node.time == 50.0
     assert result["failed"] and result["reason"] == "limit" and (result["started"], result["seconds"]) == (True, 50.0)
-    assert result["msg"].startswith("After 50 seconds 2 of 4 shards are migrated") and "run again" in result["msg"]
+    assert result["msg"].startswith("Timed out after 50 s with 2 of 4 shards migrated") and "run again" in result["msg"]
     assert "exception" not in result
 
 

@@ -142,7 +142,7 @@ def test_what_takes_long_shows_how_far_it_is_and_ends_with_the_run(monkeypatch: 
     plugin.__dict__.update(vars(action()), what="work", words=lambda progress: f"{progress['rows']} rows")
     plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, answer=work)
     monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
-    with pytest.raises(AnsibleActionFail, match="was ended"):
+    with pytest.raises(AnsibleActionFail, match="has exited"):
         plugin.run(None, {"inventory_hostname": "db1", **python("{{ mine }}")})
     assert said == ["db1  work: 1/3 databases", "db1  work: 1/3 databases; b, 7 rows"]
 

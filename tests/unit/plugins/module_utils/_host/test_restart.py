@@ -64,7 +64,7 @@ def test_a_service_that_would_start_as_it_runs(proc):
         ({"Group": "tsdb"}, "runs as group influxdb, and would start as tsdb"),
         ({"LimitNOFILE": "1024"}, "limit is 65536, and would be 1024"),
         ({"NeedDaemonReload": "yes"}, "daemon-reload"),
-        ({"Environment": "INFLUXDB_DATA_DIR=/srv \"INFLUXDB_X=a b\""}, "INFLUXDB_DATA_DIR, INFLUXDB_X would have another value"),
+        ({"Environment": "INFLUXDB_DATA_DIR=/srv \"INFLUXDB_X=a b\""}, "INFLUXDB_DATA_DIR, INFLUXDB_X would change"),
     ],
 )
 def test_what_the_unit_says_by_now(proc, unit, words):
@@ -96,7 +96,7 @@ def test_environment_files_are_read_as_systemd_does(proc):
     proc.put("7/environ", "INFLUXD_OPTS=-pidfile /run/i.pid\0INFLUXDB_HTTP_AUTH_ENABLED=true\0")
     assert proc.differs(files=[opts]) == []
     proc.put("7/environ", "INFLUXD_OPTS=-pidfile /run/i.pid\0")
-    assert proc.differs(files=[opts]) == ["INFLUXDB_HTTP_AUTH_ENABLED would have another value than it has now"]
+    assert proc.differs(files=[opts]) == ["INFLUXDB_HTTP_AUTH_ENABLED would change"]
 
 
 def test_a_configuration_that_was_changed_since_the_start(proc):

@@ -32,7 +32,7 @@ FAILED, AGAIN = State(False, True, False, 0, False), State(False, False, True, 0
         ([State(True, False, False, 0, False), UP], ""),
         ([FAILED], "the service failed"),
         ([UP, FAILED], "the service failed"),
-        ([UP, DOWN], "the service ended"),
+        ([UP, DOWN], "the service exited"),
         ([UP, AGAIN], ""),
         ([UP, AGAIN, UP._replace(pid=8)], "the service is in a crash loop"),
         ([AGAIN, AGAIN], "the service is in a crash loop"),

@@ -165,7 +165,7 @@ def test_a_closed_port_is_no_answer():
     closed.close()
     found = probe_of(port).ask()
     assert found.status == 0 and "refused" in found.error
-    assert describe(found).startswith("no answer (")
+    assert describe(found).startswith("no response (")
 
 
 def test_a_server_that_never_answers_is_given_up(serve):

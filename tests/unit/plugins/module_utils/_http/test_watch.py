@@ -62,7 +62,7 @@ def test_a_url_that_always_answers(tmp_path):
 def test_an_outage_lasts_from_the_first_failure_to_the_first_answer(tmp_path):
     found = seen(tmp_path, [(UP, 0.0), (GONE, 1.0), (GONE, 1.0), (UP, 0.5), (UP, 0.0)])
     assert found["failures"] == 2
-    assert found["outages"] == [{"started": 1000.1, "seconds": 2.5, "error": "no answer (timed out)"}]
+    assert found["outages"] == [{"started": 1000.1, "seconds": 2.5, "error": "no response (timed out)"}]
     assert found["away"] == 2.5
 
 

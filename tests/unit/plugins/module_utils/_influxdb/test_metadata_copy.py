@@ -108,7 +108,7 @@ def test_what_is_there_and_differs_is_told_and_left(carry):
     assert server.done == []
     assert found["different"] == [
         'the default retention policy of database metrics is a "week" and not autogen',
-        "continuous query cq of database metrics has another text",
+        "continuous query cq of database metrics has a different query",
         "user reader is an administrator",
         "user reader has WRITE on database metrics and not READ",
     ]

@@ -77,7 +77,7 @@ def test_what_cannot_be_converted_is_refused_before_anything_is_changed(host):
     os.unlink(host.folders.program)
     with pytest.raises(FleetError) as error:
         swap(host)
-    assert "There is no program" in str(error.value)
+    assert "There is no binary" in str(error.value)
     assert "stop" not in host.calls and host.running == OLD
 
 

@@ -210,7 +210,7 @@ def test_a_server_that_knows_no_database_has_lost_its_raft_folder(setting):
 
 def test_a_server_that_lacks_a_database_of_0_7_is_told(setting):
     error = setting.failure(databases=["test", "lost"])
-    assert error.facts["reason"] == "raft-missing" and "does not know lost" in str(error)
+    assert error.facts["reason"] == "raft-missing" and "is missing lost" in str(error)
     assert setting.ensure(databases=["other", "test"], check_mode=True)["changed"] is True
 
 

@@ -58,7 +58,7 @@ def test_what_is_missing_or_in_the_way():
         ("depends on nosuch", "no installed package provides nosuch >= 4.2"),
         ("depends on shadow-utils", "no installed package provides shadow-utils"),
         ("conflicts with system", "system is installed"),
-        ("", "other-1-1.noarch needs influxdb = 1.3.9, which the new version does not bring"),
+        ("", "other-1-1.noarch needs influxdb = 1.3.9, which the new version does not provide"),
     ]
     assert (node.shown.version, node.shown.relations) == ("0:1.4.3-1", {"Requires": "nosuch >= 4.2"})
 

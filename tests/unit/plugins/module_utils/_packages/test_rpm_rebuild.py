@@ -84,7 +84,7 @@ def test_what_is_not_installed_cannot_be_packed(node, tmp_path):
 def test_a_damaged_package_is_found(node, tmp_path):
     with open(REAL, "rb") as whole:
         (tmp_path / "cut.rpm").write_bytes(whole.read()[:-60])
-    with pytest.raises(FleetError, match="cannot be read to its end"):
+    with pytest.raises(FleetError, match="cannot be read completely"):
         staging.prove(str(tmp_path / "cut.rpm"), WANTED, node.packages())
 
 

@@ -208,7 +208,7 @@ def test_content_that_ends_early_is_found(tmp_path, control):
     assert REAL.members(path) == {"/usr/bin/influxd": hashlib.sha256(program).hexdigest()}
     with open(path, "rb+") as stream:
         stream.truncate(1 << 19)
-    with pytest.raises(FleetError, match="read to its end"):
+    with pytest.raises(FleetError, match="read completely"):
         staging.prove(path, WANTED, REAL)
 
 

@@ -512,7 +512,7 @@ class TestSwapped(object):
         host.started_by = "hand"
         result = swap(host, stop_first=True)
         assert (result["outcome"], host.version, host.running) == ("restored", OLD + "-1", OLD)
-        assert "its process 1 is still there" in result["error"]
+        assert "its process 1 is still running" in result["error"]
 
     def test_a_file_changed_since_is_put_in_place_again_and_its_content_is_kept(self, host):
         swap(host)
@@ -1083,7 +1083,7 @@ REFUSALS = [
     ("no rollback package", lambda host: remove(host, "stage/old.deb"), {}, "stage it first"),
     ("changed package", lambda host: host.put("stage/new.deb", "other"), {}, "The SHA-256|the SHA-256"),
     ("no source", lambda host: remove(host, "stage/extra.conf"), {}, "extra.conf"),
-    ("nothing to keep", lambda host: None, {"keep": ["/nonexistent/meta"]}, "/nonexistent/meta is to be kept"),
+    ("nothing to keep", lambda host: None, {"keep": ["/nonexistent/meta"]}, "/nonexistent/meta cannot be backed up"),
     ("renamed while it runs", lambda host: None, {"put_back": "always"}, "stop_first is not set"),
     ("a mount point", lambda host: None, {"put_back": "always", "stop_first": True, "keep": ["/proc"]}, "/proc is a mount point"),
     ("not running", lambda host: setattr(host, "running", ""), {}, "is not running"),

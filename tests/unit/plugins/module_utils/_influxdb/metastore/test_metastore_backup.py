@@ -130,7 +130,7 @@ def test_a_new_backup_is_taken_once_the_metadata_changed(params):
 def test_a_kept_backup_is_proved_again(params):
     run(params, Program())
     shown = dict(params["expect"], users=params["expect"]["users"][1:])
-    assert 'user "admin" is not one that the server shows' in str(refused(params, never, expect=shown))
+    assert 'user "admin" is not on the server' in str(refused(params, never, expect=shown))
 
 
 def test_a_kept_backup_that_changed_is_neither_used_nor_replaced(params):

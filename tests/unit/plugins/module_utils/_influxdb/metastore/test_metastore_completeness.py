@@ -37,7 +37,7 @@ def test_a_changed_byte_in_a_name_is_found(shown):
     told = proof.differences(shown, found)
     assert len(told) >= 2
     assert any("is missing" in text for text in told)
-    assert any("is not one that the server shows" in text for text in told)
+    assert any("is not on the server" in text for text in told)
 
 
 def database(metadata, name):
@@ -89,13 +89,13 @@ CHANGES = [
     (drop_database, ['database "odd name-db"', 'policy "odd name-db"."default"']),
     (drop_user, ['user "admin"']),
     (drop_grant, ['grant "writer"."app"']),
-    (change_grant, ['grant "writer"."app" has another privilege']),
-    (demote, ['user "admin" has another role of administrator']),
+    (change_grant, ['grant "writer"."app" has a different privilege']),
+    (demote, ['user "admin" has a different admin flag']),
     (drop_policy, ['policy "metrics"."one_week"']),
     (drop_query, ['continuous query "metrics"."cq_cpu"']),
-    (change_query, ['continuous query "metrics"."cq_cpu" has another query']),
-    (lengthen, ['policy "metrics"."one_week" has another duration']),
-    (replicate, ['policy "metrics"."one_week" has another number of replicas']),
+    (change_query, ['continuous query "metrics"."cq_cpu" has a different query']),
+    (lengthen, ['policy "metrics"."one_week" has a different duration']),
+    (replicate, ['policy "metrics"."one_week" has a different number of replicas']),
 ]
 
 
@@ -114,9 +114,9 @@ def test_subscriptions_and_the_default_policy_are_compared(shown, found):
     metrics["default_policy"] = "default"
     metrics["retention_policies"][1]["subscriptions"][0]["destinations"] = []
     assert [text.split(":")[0] for text in proof.differences(shown, found)] == [
-        'policy "metrics"."default" has another use as default',
-        'policy "metrics"."forever" has another use as default',
-        'subscription "metrics"."forever"."sub0" has another list of destinations',
+        'policy "metrics"."default" has a different default flag',
+        'policy "metrics"."forever" has a different default flag',
+        'subscription "metrics"."forever"."sub0" has a different list of destinations',
     ]
     metrics["retention_policies"][1]["subscriptions"] = []
     assert 'subscription "metrics"."forever"."sub0" is missing' in proof.differences(shown, found)
@@ -139,7 +139,7 @@ def test_names_that_are_not_ascii():
     found = {"databases": [], "users": [{"name": name, "admin": False, "grants": {}}]}
     assert proof.differences(shown, found) == []
     assert proof.differences(dict(shown, users=[]), found) == [
-        'user "{0}" is not one that the server shows'.format(name)
+        'user "{0}" is not on the server'.format(name)
     ]
 
 

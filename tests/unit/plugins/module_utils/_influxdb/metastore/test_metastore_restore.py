@@ -187,8 +187,8 @@ def test_the_whole_folder_is_given_to_the_service(site):
 def test_owners_are_names_or_numbers(site):
     assert metastore_restore.owner_of("root", "root") == (0, 0)
     assert metastore_restore.owner_of("12", "34") == (12, 34)
-    assert "does not know" in refused(site, owner="no such user")
-    assert "does not know" in refused(site, group="no such group")
+    assert "Unknown user or group" in refused(site, owner="no such user")
+    assert "Unknown user or group" in refused(site, group="no such group")
 
 
 def test_node_json_that_is_left_behind_is_removed(site):
@@ -340,7 +340,7 @@ def fail(meta):
 
 
 FAILURES = [
-    (leave_raft, None, "raft.db is still there"),
+    (leave_raft, None, "raft.db still exists"),
     (restore_other, None, "differs from the backup in databases"),
     (restore_nothing, None, "differs from the backup in cluster_id, databases, users, max_shard_id"),
     (restore_half, None, "not a valid metastore"),

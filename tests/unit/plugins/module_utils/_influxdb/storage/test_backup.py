@@ -264,10 +264,10 @@ def test_a_manifest_of_nothing(damaged):
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [
-        ({"databases": ["nosuch"]}, "does not know the database 'nosuch'"),
-        ({"shards": [shard("nosuch", "keep", 1)]}, "does not know the database 'nosuch'"),
-        ({"shards": [shard("metrics", "keep", 99)]}, "does not know shard 99"),
-        ({"shards": [shard("metrics", "one_week", 1)]}, "does not know shard 1"),
+        ({"databases": ["nosuch"]}, "does not list the database 'nosuch'"),
+        ({"shards": [shard("nosuch", "keep", 1)]}, "does not list the database 'nosuch'"),
+        ({"shards": [shard("metrics", "keep", 99)]}, "does not list shard 99"),
+        ({"shards": [shard("metrics", "one_week", 1)]}, "does not list shard 1"),
         ({"shards": [{"database": "metrics"}]}, "no 'policy'"),
     ],
 )

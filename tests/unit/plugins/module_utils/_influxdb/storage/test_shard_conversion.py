@@ -164,7 +164,7 @@ def test_points_in_the_log_of_a_shard_are_not_left_behind(server):
 def test_room_and_program_are_looked_at_first(server, monkeypatch):
     with pytest.raises(FleetError) as error:
         server.work(program=server.path("nothing")).refuse()
-    assert "There is no program" in str(error.value)
+    assert "There is no binary" in str(error.value)
     monkeypatch.setattr(conversion, "free_space", lambda path: {"free": conversion.SPARE + 491519})
     with pytest.raises(FleetError) as error:
         server.work().refuse()

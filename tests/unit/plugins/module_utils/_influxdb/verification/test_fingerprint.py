@@ -277,7 +277,7 @@ def test_the_values_of_some_series_are_compared_too():
     transport.value = 2
     result = fingerprint(transport, baseline=taken)
     assert result["difference_count"] == len(taken["samples"])
-    assert result["differences"][0].endswith("""tags {"host": "a'b"}: other values""")
+    assert result["differences"][0].endswith("""tags {"host": "a'b"}: values differ""")
 
 
 def test_a_lost_database_is_not_asked_for_its_points(before):
