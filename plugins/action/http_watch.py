@@ -20,13 +20,13 @@ MODULE = "dbfleet.upgrade.http_watch"
 class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
-        arguments = {"driver": driver(), **self._task.args}
+        arguments = {"driver": playbook_pid(), **self._task.args}
         with routed(self, task_vars or {}, in_process=False):
             result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
         return result
 
 
-def driver() -> int:
+def playbook_pid() -> int:
     """Return the PID of ansible-playbook, which forked this worker."""
     parent = multiprocessing.parent_process()
     return os.getpid() if parent is None else parent.pid or os.getppid()

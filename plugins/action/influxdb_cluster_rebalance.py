@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import words
+from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import format_progress
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_cluster_rebalance
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
 
@@ -20,4 +20,4 @@ class ActionModule(ProgressAction):
     def words(self, progress: dict[str, Any]) -> str:
         """Return shards, bytes, rate and time left, or what is waited for."""
         left = progress["shards_total"] - progress["shards_done"]
-        return f"waiting until more shards are cold, {left} left" if progress["waits"] else words(progress)
+        return f"waiting until more shards are cold, {left} left" if progress["waits"] else format_progress(progress)

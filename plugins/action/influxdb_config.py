@@ -41,14 +41,14 @@ def command(argv: Sequence[str], quiet: bool = False) -> str:
 
     quiet returns only stderr, which an SSH terminal would otherwise mix with stdout.
     """
-    folders = {keys.variable(place): path for place, path in keys.PATHS.items()}
+    directories = {keys.variable(place): path for place, path in keys.PATHS.items()}
     variables = {
         "PATH": PATH,
         "LC_ALL": "C",
         "HOME": "/root",
         "USER": "root",
         "INFLUXDB_ADMIN_ENABLED": "false",
-        **folders,
+        **directories,
     }
     return shlex.join(["env", "-i", *map("=".join, variables.items()), *argv]) + (" 2>&1 >/dev/null" if quiet else "")
 
@@ -128,8 +128,8 @@ class ActionModule(ActionBase):
         """Run influxd config on a file and return the output. Unless quiet, it includes the file's secrets."""
         done = self._low_level_execute_command(command([program, "config", "-config", path], quiet))
         if done["rc"] != 0:
-            said = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
-            raise FleetError(f"{program} rejects {path}: {said}", expected, remedy)
+            output = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
+            raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)
         return str(done["stdout"])
 
     def _read(self, path: str, task_vars: dict[str, Any]) -> str:

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import words
+from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import format_progress
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     Answer,
@@ -57,7 +57,7 @@ class Resumer(Reconnecting):
             progress = answer.get("progress", {})
             if progress.get("shards_total"):
                 rate = speed(0, progress["bytes_done"], progress["bytes_total"], self.clock() - begun)
-                self.say(words({**progress, **rate}))
+                self.say(format_progress({**progress, **rate}))
             if "resume" not in answer:
                 return answer
             self._arguments = {"resume": answer["resume"]}

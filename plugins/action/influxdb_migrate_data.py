@@ -15,7 +15,7 @@ from ansible.utils.display import Display
 from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, too_late
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     BROKEN_LIMIT,
     PAUSES,
@@ -90,41 +90,41 @@ class Follower(Reconnecting):
         broken = 0
         while True:
             asked = self.clock()
-            answer = self._reach()
-            broken = broken + 1 if "module_stdout" in answer else 0
-            if "progress" in answer:
-                answer = self._whole(answer)
-                self._show(answer["progress"])
-            goes_on = answer.get("reason") == "limit" or 0 < broken < BROKEN_LIMIT
-            if not goes_on or self._left() <= 0:
-                return answer
+            result = self._reach()
+            broken = broken + 1 if "module_stdout" in result else 0
+            if "progress" in result:
+                result = self._combined(result)
+                self._show(result["progress"])
+            is_running = result.get("reason") == "limit" or 0 < broken < BROKEN_LIMIT
+            if not is_running or self._left() <= 0:
+                return result
             # Avoid a busy loop if the module returns early.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - asked)))
 
     def _left(self) -> float:
         return self.begun + self.limit - self.clock()
 
-    def _whole(self, answer: Answer) -> Answer:
+    def _combined(self, result: Answer) -> Answer:
         """Return the result as if a single call had waited."""
-        self.first = first = self.first or answer
+        self.first = first = self.first or result
         seconds = self.clock() - self.begun
-        progress = overall(first["progress"], answer["progress"], seconds)
+        progress = overall(first["progress"], result["progress"], seconds)
         whole = dict(
-            answer, changed=first["changed"], started=first["started"], seconds=round(seconds, 3), progress=progress
+            result, changed=first["changed"], started=first["started"], seconds=round(seconds, 3), progress=progress
         )
-        if answer.get("reason") == "limit":
-            whole["msg"] = str(self._late(progress))
+        if result.get("reason") == "limit":
+            whole["msg"] = str(self._timed_out(progress))
             # ansible-core 2.19 shows this instead of msg.
             whole.pop("exception", None)
         return whole
 
-    def _late(self, progress: Answer) -> FleetError:
-        return too_late(self.limit, progress["shards_done"], progress["shards_total"])
+    def _timed_out(self, progress: Answer) -> FleetError:
+        return timeout_error(self.limit, progress["shards_done"], progress["shards_total"])
 
     def _show(self, progress: Answer) -> None:
         if progress["shards_total"] and progress["shards_done"] != self.shown:
             self.shown = progress["shards_done"]
-            self.say(words(progress))
+            self.say(format_progress(progress))
 
     def _ask(self, _was_lost: bool) -> Answer:
         return self.ask(max(0.0, min(WAIT, self._left())), self.start and self.first is None)
@@ -136,7 +136,7 @@ def overall(first: Answer, last: Answer, seconds: float) -> Answer:
     return dict(last, bytes_before=before, **speed(before, last["bytes_done"], last["bytes_total"], seconds))
 
 
-def words(progress: Answer) -> str:
+def format_progress(progress: Answer) -> str:
     """Format shards, bytes, speed and time left."""
     unit = scale(progress["bytes_total"])
     done, total = (amount(progress[name], unit) for name in ("bytes_done", "bytes_total"))

@@ -54,5 +54,5 @@ class TransferFollower(Follower):
 
     goes_on = "a transfer or comparison that has started continues on the node"
 
-    def _late(self, progress: Answer) -> FleetError:
+    def _timed_out(self, progress: Answer) -> FleetError:
         return too_late(self.limit, progress)

@@ -26,12 +26,12 @@ class ActionModule(ActionBase):
         _validation, args = self.validate_argument_spec(argument_spec=ARGUMENTS)
         args["data"] = mask_secrets(args["data"])  # modules log their arguments on the node
         events = [{**args, **args["former"], "state": "ok"}] if args["former"] else []
-        timeline = former(known, args["run_id"])
+        timeline = current_timeline(known, args["run_id"])
         for event in [*events, args]:
             timeline, took = advance(timeline, event, time.time())
             if event["state"] != "started":
-                told = line(str(known.get("inventory_hostname", "")), event, took)
-                Display().display(told, color=COLORS[event["state"]])
+                reported = line(str(known.get("inventory_hostname", "")), event, took)
+                Display().display(reported, color=COLORS[event["state"]])
         result["changed"] = args["write"]
         if args["write"] and not self._task.check_mode:
             result.update(
@@ -41,7 +41,7 @@ class ActionModule(ActionBase):
         return result
 
 
-def former(known: Mapping[str, Any], run_id: str) -> list[dict[str, Any]]:
+def current_timeline(known: Mapping[str, Any], run_id: str) -> list[dict[str, Any]]:
     """Return the timeline so far. A fact cache may still hold the one of an earlier run."""
     kept = known.get("ansible_facts", {}).get("fleet_timeline") or []
     return [dict(phase) for phase in kept if phase.get("run_id") == run_id]
@@ -57,13 +57,13 @@ def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) ->
         return timeline, 0.0
     moment = max([round(now, 3)] + [phase["ended"] or phase["started"] for phase in timeline])
     fresh = {"run_id": args["run_id"], "phase": args["phase"], "started": moment, "ended": None}
-    said = {"status": args["state"], "detail": args["detail"]}
+    output = {"status": args["state"], "detail": args["detail"]}
     if args["state"] == "started":
-        return [*timeline, {**fresh, **said}], 0.0
+        return [*timeline, {**fresh, **output}], 0.0
     same = [place for place, phase in enumerate(timeline) if phase["phase"] == args["phase"]]
     opened = [place for place in same if timeline[place]["ended"] is None]
     place = opened[-1] if opened else len(timeline)
-    closed = {**(timeline[place] if opened else fresh), **said, "ended": moment}
+    closed = {**(timeline[place] if opened else fresh), **output, "ended": moment}
     return [*timeline[:place], closed, *timeline[place + 1 :]], moment - closed["started"]
 
 

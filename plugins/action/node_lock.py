@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import ARGUMENTS, holder
 
 PROC = Path("/proc")
-PLACE = ("host", "boot_id", "namespace")
+CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 
 class ActionModule(ActionBase):
@@ -29,32 +29,32 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         _validation, args = self.validate_argument_spec(argument_spec=ARGUMENTS)
         args.update(controller=identity(), user=user(), takeover_from=None)
-        answer = self._ask(dict(args, break_lock=False), task_vars)
+        answer = self._call_module(dict(args, break_lock=False), task_vars)
         if answer.get("reason") == "lock-held":
             try:
-                judge(answer["held_by"], answer["age"], args, start_of)
+                require_stale(answer["held_by"], answer["age"], args, start_of)
             except FleetError as error:
                 answer["msg"] = str(error)
             else:
-                answer = self._ask(dict(args, takeover_from=answer["held_by"]["run_id"]), task_vars)
+                answer = self._call_module(dict(args, takeover_from=answer["held_by"]["run_id"]), task_vars)
         result.update(answer)
         return result
 
-    def _ask(self, args: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
-        answer: dict[str, Any] = self._execute_module(
+    def _call_module(self, args: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
+        result: dict[str, Any] = self._execute_module(
             module_name="dbfleet.upgrade.node_lock", module_args=args, task_vars=task_vars
         )
-        return answer
+        return result
 
 
-def judge(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callable[[int], str | None]) -> None:
+def require_stale(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callable[[int], str | None]) -> None:
     """Raise FleetError unless the lock is stale or may be broken.
 
     start(pid) returns the start time of a process on this controller, or None if it does not exist.
     """
     theirs, ours = lock.get("controller") or {}, args["controller"]
     expected = "no other run on this node"
-    if theirs and all(theirs.get(key) == ours[key] for key in PLACE):
+    if theirs and all(theirs.get(key) == ours[key] for key in CONTROLLER_KEYS):
         if theirs["pid_started"] == start(theirs["pid"]):
             raise FleetError(
                 f"The node is locked by {holder(lock)}, which is running on this controller",

@@ -14,7 +14,7 @@ from ansible.plugins.action import ActionBase
 
 Answer = dict[str, Any]
 
-NOWHERE = "no-rollback-package"
+NOT_AVAILABLE = "no-rollback-package"
 """The module's reason if no source has the package."""
 
 
@@ -27,24 +27,26 @@ class ActionModule(ActionBase):
         result: Answer = super().run(tmp, task_vars)
         src = self._task.args.get("src")
         if not src:
-            return {**result, **self._ask({}, task_vars)}
+            return {**result, **self._call_module({}, task_vars)}
         # A shell command returns at once, whereas the module takes half a second.
-        answer = self._ask({"sources": ["file"]}, task_vars) if self._has_packages() else {"reason": NOWHERE}
-        return {**result, **(self._bring(str(src), task_vars) if answer.get("reason") == NOWHERE else answer)}
+        answer = (
+            self._call_module({"sources": ["file"]}, task_vars) if self._has_packages() else {"reason": NOT_AVAILABLE}
+        )
+        return {**result, **(self._upload(str(src), task_vars) if answer.get("reason") == NOT_AVAILABLE else answer)}
 
     def _has_packages(self) -> bool:
         """Return whether the directory holds any package that was verified."""
         notes = f"{quote(str(self._task.args['dest']))}/*.json"
         return bool(self._low_level_execute_command(f"ls {notes}")["rc"] == 0)
 
-    def _ask(self, more: Answer, task_vars: dict[str, Any] | None) -> Answer:
+    def _call_module(self, more: Answer, task_vars: dict[str, Any] | None) -> Answer:
         arguments = {key: value for key, value in self._task.args.items() if key != "src"}
-        answer: Answer = self._execute_module(
+        result: Answer = self._execute_module(
             module_name="dbfleet.upgrade.node_package", module_args={**arguments, **more}, task_vars=task_vars
         )
-        return answer
+        return result
 
-    def _bring(self, src: str, task_vars: dict[str, Any] | None) -> Answer:
+    def _upload(self, src: str, task_vars: dict[str, Any] | None) -> Answer:
         """Upload the file to the task's temporary directory, and stage it from there."""
         shell = self._connection._shell
         if shell.tmpdir is None:
@@ -52,4 +54,4 @@ class ActionModule(ActionBase):
         copy = shell.join_path(shell.tmpdir, "package" + splitext(src)[1])
         self._transfer_file(src, copy)
         self._fixup_perms2((shell.tmpdir, copy))
-        return self._ask({"sources": ["file"], "path": copy}, task_vars)
+        return self._call_module({"sources": ["file"], "path": copy}, task_vars)

@@ -59,7 +59,7 @@ STEPS = {
     "undo_ready": "rollback: waiting until the service responds",
     "undo_stay": "rollback: checking that it stays up",
 }
-ENDS = {
+OUTCOMES = {
     "swapped": "the new version serves",
     "restored": "the old version serves again",
     "unchanged": "nothing to do",
@@ -127,13 +127,13 @@ class Follower(Reconnecting):
         broken = 0
         while True:
             begun = self.clock()
-            answer = self._reach()
-            broken = broken + 1 if "module_stdout" in answer else 0
-            if answer.get("finished", not 0 < broken < BROKEN_LIMIT):
-                return self._end(answer)
-            self._show(answer.get("step", ""))
+            result = self._reach()
+            broken = broken + 1 if "module_stdout" in result else 0
+            if result.get("finished", not 0 < broken < BROKEN_LIMIT):
+                return self._end(result)
+            self._show(result.get("step", ""))
             if self.clock() >= deadline:
-                return self._late(answer)
+                return self._timed_out(result)
             # An early response means that a process was killed on the node; do not race with whatever killed it.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
 
@@ -142,20 +142,20 @@ class Follower(Reconnecting):
             self.shown = step
             self.say(STEPS.get(step, step))
 
-    def _end(self, answer: Answer) -> Answer:
-        outcome = answer.get("outcome", "")
-        if outcome in ENDS:
-            downtime = answer.get("downtime")
-            self.say(ENDS[outcome] + (f", it was down for {downtime:.2f} s" if downtime else ""))
-        return dict(answer, disconnected=round(self.disconnected, 1))
+    def _end(self, result: Answer) -> Answer:
+        outcome = result.get("outcome", "")
+        if outcome in OUTCOMES:
+            downtime = result.get("downtime")
+            self.say(OUTCOMES[outcome] + (f", it was down for {downtime:.2f} s" if downtime else ""))
+        return dict(result, disconnected=round(self.disconnected, 1))
 
-    def _late(self, answer: Answer) -> Answer:
-        step = STEPS.get(answer.get("step", ""), "an unknown step")
+    def _timed_out(self, result: Answer) -> Answer:
+        step = STEPS.get(result.get("step", ""), "an unknown step")
         message = (
             f"The swap has not finished after {self.timeout:.0f} seconds; current step: {step}. It continues on the node. "
             "What to do: call again with the same id and state to keep waiting."
         )
-        return dict(answer, failed=True, msg=message, disconnected=round(self.disconnected, 1))
+        return dict(result, failed=True, msg=message, disconnected=round(self.disconnected, 1))
 
     def _ask(self, was_lost: bool) -> Answer:
         return self.ask(was_lost)

@@ -137,7 +137,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.watch import (
     ARGUMENTS,
     END_SLACK,
-    Notes,
+    WatchFiles,
     is_alive,
     stopped,
     watch,
@@ -151,7 +151,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 def start(parameters, notes):
-    # type: (Dict[str, Any], Notes) -> Dict[str, Any]
+    # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
     probe = Probe(parameters["url"], ca_path=parameters["ca_path"])
     end = time.time() + parameters["limit"]
     driver = parameters["driver"]
@@ -170,7 +170,7 @@ def start(parameters, notes):
 
 
 def stop(parameters, notes):
-    # type: (Dict[str, Any], Notes) -> Dict[str, Any]
+    # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
     return dict(stopped(notes, parameters["timeout"] + END_SLACK, time.time, time.sleep), changed=True)
 
 
@@ -178,7 +178,7 @@ def main():
     # type: () -> None
     module = AnsibleModule(ARGUMENTS, required_if=[("state", "started", ["url"])])
     action = start if module.params["state"] == "started" else stop
-    run(module, lambda: action(module.params, Notes(module.params["path"])))
+    run(module, lambda: action(module.params, WatchFiles(module.params["path"])))
 
 
 if __name__ == "__main__":

@@ -89,14 +89,14 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def look(options, uid):
+def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Return the result of the module."""
     seen = node.look(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
-    return {"changed": False, "node": seen["node"], "files": seen["files"], "folders": folders(options, seen["node"]["service"])}
+    return {"changed": False, "node": seen["node"], "files": seen["files"], "folders": scan_directories(options, seen["node"]["service"])}
 
 
-def folders(options, service):
+def scan_directories(options, service):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_shard_info, or {} if it fails."""
     asked = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
@@ -120,7 +120,7 @@ def main():
         ),
         supports_check_mode=True,
     )
-    run(module, lambda: look(module.params, os.geteuid()))
+    run(module, lambda: inspect_node(module.params, os.geteuid()))
 
 
 if __name__ == "__main__":

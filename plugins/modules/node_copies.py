@@ -88,7 +88,7 @@ def keep(paths, dest, attempt, check_mode):
     # type: (List[str], str, Optional[str], bool) -> Dict[str, Any]
     """Return the result of the module."""
     if attempt and not check_mode:
-        copies.make_room(os.path.dirname(dest), attempt)
+        copies.retire_attempt(os.path.dirname(dest), attempt)
     kept = bool(copies.read(dest)) and not attempt
     if check_mode and not kept:
         return {"changed": True, "path": dest}

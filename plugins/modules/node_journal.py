@@ -138,7 +138,7 @@ def write(options, now, check_mode):
     if check_mode or not options["write"]:
         return {"changed": options["write"]}
     if options["state"] == "started":
-        lock.demand(options["state_dir"], options["run_id"])
+        lock.require_held(options["state_dir"], options["run_id"])
     former = options["former"]
     lines = [journal.entry(options["run_id"], former["phase"], "ok", former["detail"], {}, now)] if former else []
     lines.append(journal.entry(options["run_id"], options["phase"], options["state"], options["detail"], options["data"], now))

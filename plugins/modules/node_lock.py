@@ -132,9 +132,9 @@ def lock(options, now, check_mode):
     """Return the result of the module."""
     claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
     if options["state"] == "free":
-        result = locks.free(options["state_dir"], claim, check_mode)
+        result = locks.release(options["state_dir"], claim, check_mode)
     else:
-        result = locks.hold(options["state_dir"], claim, now, options["takeover_from"], options["break_lock"], check_mode)
+        result = locks.acquire(options["state_dir"], claim, now, options["takeover_from"], options["break_lock"], check_mode)
     return result
 
 

@@ -157,7 +157,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 SOURCES = ["file", "cache", "repository", "installed"]
 
 
-def keep(options, check_mode):
+def stage(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of the module."""
     binary = options.get("binary")
@@ -194,7 +194,7 @@ def main():
         required_by={"src": ["sha256"], "path": ["sha256"]},
         supports_check_mode=True,
     )
-    run(module, lambda: keep(module.params, module.check_mode))
+    run(module, lambda: stage(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

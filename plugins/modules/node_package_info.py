@@ -120,11 +120,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def offered(options):
+def describe(options):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of the module."""
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
-    return dict(repository.offered(wanted, packages), changed=False)
+    return dict(repository.describe_candidate(wanted, packages), changed=False)
 
 
 def main():
@@ -137,7 +137,7 @@ def main():
         },
         supports_check_mode=True,
     )
-    run(module, lambda: offered(module.params))
+    run(module, lambda: describe(module.params))
 
 
 if __name__ == "__main__":

@@ -78,7 +78,7 @@ class Reconnecting:
             if not self.driven():
                 raise AnsibleActionFail(f"ansible-playbook has exited. {self.goes_on[0].upper()}{self.goes_on[1:]}")
             try:
-                answer = self._ask(lost_at is not None)
+                result = self._ask(lost_at is not None)
             except AnsibleConnectionFailure:
                 lost_at = self.clock() if lost_at is None else lost_at
                 if self.clock() - lost_at >= self.reconnect_timeout:
@@ -89,7 +89,7 @@ class Reconnecting:
             if lost_at is not None:
                 self.disconnected += begun - lost_at
                 self.say("the node can be reached again")
-            return answer
+            return result
 
     def _pause(self, attempt: int, lost_at: float) -> None:
         if attempt == 0:

@@ -68,20 +68,20 @@ class ProgressAction(ApiAction):
 
     def _module_for(self, task_vars: dict[str, Any]) -> Any:
         name = task_vars.get("inventory_hostname", "")
-        said = [time.monotonic() - QUIET]
+        last_shown = [time.monotonic() - QUIET]
 
         def tell(progress: Answer) -> None:
             if not playbook_alive():
                 raise AnsibleActionFail("ansible-playbook has exited")
-            if time.monotonic() - said[0] >= QUIET:
-                said[0] = time.monotonic()
-                Display().display(f"{name}  {self.what}: {self._all_words(progress)}")
+            if time.monotonic() - last_shown[0] >= QUIET:
+                last_shown[0] = time.monotonic()
+                Display().display(f"{name}  {self.what}: {self._format_overall(progress)}")
 
         return SimpleNamespace(
             SPEC=self.module.SPEC, answer=lambda params, check_mode: self.module.answer(params, check_mode, tell)
         )
 
-    def _all_words(self, progress: Answer) -> str:
+    def _format_overall(self, progress: Answer) -> str:
         """Format the overall progress and that of the current database."""
         if "databases_total" not in progress:
             database = self._task.args.get("database")
@@ -132,13 +132,13 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
     validation = ArgumentSpecValidator(**module.SPEC).validate(arguments)
     params = validation.validated_parameters
     if validation.error_messages:
-        answer = failure("; ".join(validation.error_messages))
+        result = failure("; ".join(validation.error_messages))
     else:
         try:
-            answer = {"changed": False, **module.answer(params, check_mode)}
+            result = {"changed": False, **module.answer(params, check_mode)}
         except FleetError as error:
-            answer = failure(str(error), **error.facts)
-    return without_secrets(answer, params, validation._no_log_values)
+            result = failure(str(error), **error.facts)
+    return without_secrets(result, params, validation._no_log_values)
 
 
 def failure(message: str, **facts: Any) -> Answer:

@@ -64,7 +64,9 @@ class Host:
         self.original = self.survey()
 
     def survey(self):
-        return [row for top in ("etc", "lib") for row in files.survey(str(self.root / top)) if "-newer-" not in row[0]]
+        return [
+            row for top in ("etc", "lib") for row in files.tree_listing(str(self.root / top)) if "-newer-" not in row[0]
+        ]
 
     def tick(self):
         if self.countdown is not None:
@@ -190,9 +192,9 @@ def test_a_kill_and_a_reboot_before_every_change(tmp_path, monkeypatch, scenario
 
 def test_check_mode_and_repetition_change_nothing(host):
     for state in ("data_node", "verified", "stopped", "standalone", "verified", "data_node"):
-        before = files.survey(str(host.root)), host.running
+        before = files.tree_listing(str(host.root)), host.running
         assert host.reach(state, check_mode=True)["changed"]
-        assert (files.survey(str(host.root)), host.running) == before
+        assert (files.tree_listing(str(host.root)), host.running) == before
         assert [host.reach(state)["changed"] for _run in range(2)] == [True, False]
 
 

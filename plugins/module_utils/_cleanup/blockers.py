@@ -49,7 +49,7 @@ def _unfinished(state_dir, state):
 
 def _unverified(state_dir, state, accept):
     # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
-    unproved = [change["id"] for change in state["unproved"]]
+    unverified = [change["id"] for change in state["unproved"]]
     for name in state["backups"]:
         backup = os.path.join(state_dir, "backup", name)
         proof = os.path.join(backup, "proved.json")
@@ -58,7 +58,7 @@ def _unverified(state_dir, state, accept):
         if _is_legacy_rollback(backup):
             if not _last_comparison_passed(state_dir):
                 yield "the rollback of {0} is not verified".format(name)
-        elif name in unproved:
+        elif name in unverified:
             yield "the change {0} is not verified".format(name)
         elif os.path.exists(proof) and objection(read_json(proof), accept):
             # Earlier versions of the collection wrote proved.json after a partial comparison too.

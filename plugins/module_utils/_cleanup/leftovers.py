@@ -115,7 +115,7 @@ def _beside(directory):
             yield Item("backup", path)
         elif suffix == KEPT:
             conversion = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
-            yield Item("converted-shards", path, kept="the shard conversion is not verified" if conversion.is_unproved() else "")
+            yield Item("converted-shards", path, kept="the shard conversion is not verified" if conversion.is_unverified() else "")
         elif _MOVED_BY_ROLLBACK.match(suffix):
             yield Item(NEWER_DATA, path)
         elif suffix == ".dbfleet-aside":

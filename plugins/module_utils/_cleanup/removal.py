@@ -164,7 +164,7 @@ def _remove(items, backups):
         if not any(map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))):
             remove_entry(backup)
         else:
-            # The next attempt renames a backup that has this directory, and deletes any other (copies.make_room).
+            # The next attempt renames a backup that has this directory, and deletes any other (copies.retire_attempt).
             make_dir(os.path.join(backup, "swap"))
 
 

@@ -67,7 +67,7 @@ def verify(dest):
     return manifest
 
 
-def make_room(directory, attempt):
+def retire_attempt(directory, attempt):
     # type: (str, str) -> None
     """Rename an earlier attempt's backup if a swap used it; otherwise remove it."""
     if os.path.isdir(os.path.join(directory, "swap")):

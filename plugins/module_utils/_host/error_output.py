@@ -17,7 +17,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LONGEST = 500
+MAX_LENGTH = 500
 """Maximum length of a quote. Erlang prints whole process states."""
 
 DPKG_ERROR = re.compile("^dpkg: error(?: processing (?:archive|package) .*)?:")
@@ -27,7 +27,7 @@ DPKG_PROGRESS = re.compile(
 )
 DPKG_HEADING = re.compile("^dpkg: (?:dependency problems prevent|regarding )")
 
-WORST = (
+ERROR_PATTERNS = (
     re.compile(r"^(?:run|panic|fatal error|backup|restore|\w+ failed): "),  # fatal errors of Go binaries
     re.compile("^(?:unknown command |flag provided but not defined)"),  # printed before the usage text
     re.compile(r"\[ALERT\]|\[critical\]|\[emergency\]|\[error\]|\[E\]|\[EROR\]|\blvl=error\b", re.IGNORECASE),
@@ -54,13 +54,13 @@ def error_line(lines):
     lines = [line.rstrip() for line in lines if line.strip()]
     for number, line in enumerate(lines):
         if DPKG_ERROR.match(line):
-            return _of_dpkg(lines, number)[:LONGEST]
+            return _dpkg_error(lines, number)[:MAX_LENGTH]
         if CRASH.match(line):
-            return " ".join([line] + [one for one in lines[number + 1 : number + 2] if SIGNAL.match(one)])[:LONGEST]
-    for pattern in WORST:
+            return " ".join([line] + [one for one in lines[number + 1 : number + 2] if SIGNAL.match(one)])[:MAX_LENGTH]
+    for pattern in ERROR_PATTERNS:
         for line in lines:
             if pattern.search(line):
-                return line.strip()[:LONGEST]
+                return line.strip()[:MAX_LENGTH]
     return ""
 
 
@@ -68,10 +68,10 @@ def failure_text(result):
     # type: (Result) -> str
     """Return the error line of a failed program, or else the end of its output."""
     lines = [line for line in (result.out + result.err).splitlines() if line.strip()]
-    return error_line(lines) or (lines or ["no message"])[-1].strip()[:LONGEST]
+    return error_line(lines) or (lines or ["no message"])[-1].strip()[:MAX_LENGTH]
 
 
-def _of_dpkg(lines, number):
+def _dpkg_error(lines, number):
     # type: (List[str], int) -> str
     """Return dpkg's error with its context: the unmet dependency, or the last output of the package script."""
     first = DPKG_ERROR.sub("", lines[number]).strip()
@@ -84,6 +84,6 @@ def _of_dpkg(lines, number):
     start = max([index + 1 for index, line in enumerate(before) if DPKG_PROGRESS.match(line)] or [0])
     found = before[start:]
     headed = any(DPKG_HEADING.match(line) for line in found)
-    told = [line for line in found if line.startswith(" ")] if headed else found[-2:]
-    sentences = [line.strip().rstrip(".") for line in told] + [" ".join(below)]
+    reported = [line for line in found if line.startswith(" ")] if headed else found[-2:]
+    sentences = [line.strip().rstrip(".") for line in reported] + [" ".join(below)]
     return "; ".join(sentences).replace("however:;", "however:")

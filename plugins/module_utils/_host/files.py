@@ -66,18 +66,18 @@ def restore_owner(wanted):
     return True
 
 
-def _chown_tree(directory, giver, taker, seen):
+def _chown_tree(directory, old_owner, new_owner, seen):
     # type: (str, Tuple[int, int], Tuple[int, int], Set[Tuple[int, int]]) -> None
-    """Change the owner of giver's files to taker, recursively. A running server may add and remove files meanwhile."""
+    """Change the owner of old_owner's files to new_owner, recursively. A running server may add and remove files meanwhile."""
     for name in os.listdir(directory):
         path = os.path.join(directory, name)
         try:
             info = os.stat(path)
-            if (info.st_uid, info.st_gid) == giver:
-                os.chown(path, taker[0], taker[1])
+            if (info.st_uid, info.st_gid) == old_owner:
+                os.chown(path, new_owner[0], new_owner[1])
             if stat.S_ISDIR(info.st_mode) and (info.st_dev, info.st_ino) not in seen:
                 seen.add((info.st_dev, info.st_ino))
-                _chown_tree(path, giver, taker, seen)
+                _chown_tree(path, old_owner, new_owner, seen)
         except OSError as error:
             if error.errno != errno.ENOENT:
                 raise
@@ -213,13 +213,13 @@ def remove_entry(path):
         _discard(path)
 
 
-def survey(path):
+def tree_listing(path):
     # type: (str) -> List[List[Any]]
     """Return a sorted listing with types, digests, owners and modes; [] if the path does not exist."""
-    return sorted(_survey(path, "")) if os.path.lexists(path) else []
+    return sorted(_listing(path, "")) if os.path.lexists(path) else []
 
 
-def _survey(path, name):
+def _listing(path, name):
     # type: (str, str) -> List[List[Any]]
     info = os.lstat(path)
     owner = [info.st_uid, info.st_gid, stat.S_IMODE(info.st_mode)]
@@ -229,7 +229,7 @@ def _survey(path, name):
         return [[name, "file", digest_of(path)] + owner]
     if not stat.S_ISDIR(info.st_mode):
         return []
-    children = [_survey(os.path.join(path, child), os.path.join(name, child)) for child in os.listdir(path)]
+    children = [_listing(os.path.join(path, child), os.path.join(name, child)) for child in os.listdir(path)]
     return [[name, "folder", ""] + owner] + [found for child in children for found in child]
 
 

@@ -74,7 +74,7 @@ def read(state_dir):
     return lock if isinstance(lock, dict) and "run_id" in lock else {"run_id": "", "unreadable": True}
 
 
-def last_sign(state_dir, lock):
+def last_heartbeat(state_dir, lock):
     # type: (str, Dict[str, Any]) -> float
     """Return the time of the holder's last renewal or journal entry, by the node's clock."""
     journal = os.path.join(state_dir, JOURNAL)
@@ -88,7 +88,7 @@ def is_ours(lock, claim):
     return lock.get("run_id") == claim["run_id"] and lock.get("controller") == claim["controller"]
 
 
-def hold(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode=False):
+def acquire(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode=False):
     # type: (str, Dict[str, Any], float, Optional[str], bool, bool) -> Dict[str, Any]
     """Acquire or renew the lock for claim (run_id, target, path, controller, user).
 
@@ -96,18 +96,18 @@ def hold(state_dir, claim, now, takeover_from=None, break_lock=False, check_mode
     lock-target), held_by and age.
     """
     if check_mode:
-        return _held(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
+        return _acquisition(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
     private_dir(state_dir)
     guard = _guard(state_dir)
     try:
-        result = _held(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
+        result = _acquisition(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
         write_json(os.path.join(state_dir, NAME), result["lock"], durable=True)
     finally:
         os.close(guard)
     return result
 
 
-def demand(state_dir, run_id):
+def require_held(state_dir, run_id):
     # type: (str, str) -> None
     """Raise FleetError if another run has taken the lock, for example with break_lock."""
     lock = read(state_dir)
@@ -119,7 +119,7 @@ def demand(state_dir, run_id):
         )
 
 
-def free(state_dir, claim, check_mode=False):
+def release(state_dir, claim, check_mode=False):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
     """Release the lock if the claim's run holds it."""
     if not os.path.isdir(state_dir):
@@ -135,7 +135,7 @@ def free(state_dir, claim, check_mode=False):
     return {"changed": ours, "lock": None if ours else lock, "resumed": False, "former": lock if ours else None}
 
 
-def _held(lock, state_dir, claim, now, takeover_from, break_lock):
+def _acquisition(lock, state_dir, claim, now, takeover_from, break_lock):
     # type: (Optional[Dict[str, Any]], str, Dict[str, Any], float, Optional[str], bool) -> Dict[str, Any]
     """Return the result of acquiring the lock. Raises FleetError if another run holds it."""
     wanted = dict(claim, acquired=round(now, 3), renewed=round(now, 3))
@@ -145,7 +145,7 @@ def _held(lock, state_dir, claim, now, takeover_from, break_lock):
         wanted["acquired"] = lock["acquired"]
         return {"changed": False, "lock": wanted, "resumed": False, "former": None}
     if takeover_from is None or lock["run_id"] != takeover_from:
-        raise _refusal(lock, max(0.0, now - last_sign(state_dir, lock)))
+        raise _refusal(lock, max(0.0, now - last_heartbeat(state_dir, lock)))
     same = claim.get("target") in (None, lock.get("target"))
     if not same and not break_lock:
         raise _other_target(lock, claim)

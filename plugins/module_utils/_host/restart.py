@@ -27,7 +27,7 @@ CLOCK_SLACK = 2.0
 """Seconds. The boot time, and so a process's start time, has a resolution of one second."""
 
 
-def prevented(shown, root=""):
+def start_blockers(shown, root=""):
     # type: (Dict[str, str], str) -> List[str]
     """Return the reasons why the service cannot start. shown: the unit's properties."""
     program = _program(shown)
@@ -125,8 +125,8 @@ def _arguments(shown, then, args, exe):
     wanted, running = start_arguments(shown, then), args[names.index(name) + 1 if name in names else 1 :]
     if wanted == running:
         return []
-    told = [" ".join(procfs.mask_args(words)) or "no arguments" for words in (running, wanted)]
-    return ["it runs with {0}, and would start with {1}".format(*told)]
+    reported = [" ".join(procfs.mask_args(words)) or "no arguments" for words in (running, wanted)]
+    return ["it runs with {0}, and would start with {1}".format(*reported)]
 
 
 def _variables(then, now):

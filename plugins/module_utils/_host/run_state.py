@@ -36,7 +36,7 @@ def state(state_dir):
         "join": join(state_dir),
         "journal": {"entries": len(lines), "last": lines[-1]} if lines else None,
         "backups": backups(os.path.join(state_dir, "backup")),
-        "unproved": unproved(os.path.join(state_dir, "backup")),
+        "unproved": unverified(os.path.join(state_dir, "backup")),
     }
 
 
@@ -95,19 +95,21 @@ def wait_for_swap(state_dir, seconds, sleep):
         sleep(pause)
 
 
-def backups(folder):
+def backups(directory):
     # type: (str) -> List[str]
     """Return the ids of the complete backups."""
-    names = os.listdir(folder) if os.path.isdir(folder) else []
-    names = [name for name in names if not os.path.exists(os.path.join(folder, name, CLEANED))]
-    return sorted(name for name in names if os.path.isdir(os.path.join(folder, name)) and not name.endswith(".partial"))
+    names = os.listdir(directory) if os.path.isdir(directory) else []
+    names = [name for name in names if not os.path.exists(os.path.join(directory, name, CLEANED))]
+    return sorted(name for name in names if os.path.isdir(os.path.join(directory, name)) and not name.endswith(".partial"))
 
 
-def unproved(folder):
+def unverified(directory):
     # type: (str) -> List[Dict[str, Any]]
     """Return id and time (epoch) of each change whose data was never verified, oldest first. Retired backups do not count."""
-    begun = [name for name in backups(folder) if "~" not in name and os.path.exists(os.path.join(folder, name, "swap", "before.json"))]
-    prints = [(name, os.path.join(folder, name, "fingerprint.json")) for name in begun]
+    begun = [
+        name for name in backups(directory) if "~" not in name and os.path.exists(os.path.join(directory, name, "swap", "before.json"))
+    ]
+    prints = [(name, os.path.join(directory, name, "fingerprint.json")) for name in begun]
     found = [{"id": name, "since": os.stat(path).st_mtime} for name, path in prints if os.path.exists(path) and not _is_settled(path)]
     return sorted(found, key=lambda one: one["since"])
 

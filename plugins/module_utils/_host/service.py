@@ -80,7 +80,7 @@ class Systemd(object):
         self._finish = finish
         self._run = run
         places = [DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")]
-        self._drop_ins, self._lasting = places
+        self._drop_ins, self._persistent = places
 
     def files(self):
         # type: () -> List[str]
@@ -139,13 +139,13 @@ class Systemd(object):
     def reset_start_timeout(self, took):
         # type: (float) -> str
         """Undo extend_start_timeout(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
-        self._take_out(PATIENCE)
+        self._remove_drop_in(PATIENCE)
         shown = self._run(["systemctl", "show", "-p", "Type", "-p", "TimeoutStartUSec", self.name]).out.splitlines()
         unit = dict(line.partition("=")[::2] for line in shown)
         allowed = sum(float(number) * SECONDS[part] for number, part in PART.findall(unit.get("TimeoutStartUSec", "")))
         if unit.get("Type") not in BLOCKING or not 0 < allowed < 2 * took:
             return ""
-        path = _write_drop_in(self._lasting, PATIENCE, START_LIMIT.format(10 * took))
+        path = _write_drop_in(self._persistent, PATIENCE, START_LIMIT.format(10 * took))
         self._run(["systemctl", "daemon-reload"])
         return path
 
@@ -160,9 +160,9 @@ class Systemd(object):
 
     def release(self):
         # type: () -> None
-        self._take_out(HELD)
+        self._remove_drop_in(HELD)
 
-    def _take_out(self, name):
+    def _remove_drop_in(self, name):
         # type: (str) -> None
         path = os.path.join(self._drop_ins, name)
         if os.path.exists(path):

@@ -46,8 +46,8 @@ def init_system(run, root=""):
     """Return the init system: systemd, upstart or sysv."""
     if os.path.isdir(root + "/run/systemd/system"):
         return "systemd"
-    answer = run(["initctl", "version"])
-    return "upstart" if answer.rc == 0 and "upstart" in answer.out else "sysv"
+    response = run(["initctl", "version"])
+    return "upstart" if response.rc == 0 and "upstart" in response.out else "sysv"
 
 
 def service(name, init, processes, run, root=""):
@@ -58,8 +58,8 @@ def service(name, init, processes, run, root=""):
     by_script = script_service(name, processes, run, root)
     if init != "systemd":
         return by_script
-    answer = run(["systemctl", "show", name + ".service", "--property", UNIT_PROPERTIES])
-    return systemd_service(name, properties(answer.out), processes, by_script, root)
+    response = run(["systemctl", "show", name + ".service", "--property", UNIT_PROPERTIES])
+    return systemd_service(name, properties(response.out), processes, by_script, root)
 
 
 def properties(text):
@@ -81,7 +81,7 @@ def systemd_service(name, shown, processes, by_script, root=""):
     if first.get("LoadState", "not-found") == "not-found":
         return dict(NO_SERVICE, name=name, unit=name + ".service", manager="systemd")
     main = int(first.get("MainPID", 0)) or _unit_process(first["Id"], processes, root)
-    user = first.get("User") or by_script["user"] or _of(processes, main, "user")
+    user = first.get("User") or by_script["user"] or _process_value(processes, main, "user")
     files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
     environment_files = by_script["environment_files"] if generated else unit_environment_files(shown, root)
     served = [process for process in processes if process["pid"] == main and not generated]
@@ -94,13 +94,13 @@ def systemd_service(name, shown, processes, by_script, root=""):
         "enabled": first.get("UnitFileState", "").startswith("enabled") or (generated and by_script["enabled"]),
         "pid": main or None,
         "user": user,
-        "group": first.get("Group") or by_script["group"] or _of(processes, main, "group") or primary_group(user),
+        "group": first.get("Group") or by_script["group"] or _process_value(processes, main, "group") or primary_group(user),
         "exec": _command(shown.get("ExecStart", [])) if not generated else None,
         "environment_files": environment_files,
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],
         "scripts": by_script["scripts"],
         "restart": {
-            "prevented": [] if generated else restart.prevented(first, root),
+            "prevented": [] if generated else restart.start_blockers(first, root),
             "differs": [text for one in served for text in restart.differences(first, environment_files, one, root + "/proc")],
         },
     }
@@ -132,8 +132,8 @@ def script_service(name, processes, run, root=""):
         "active": bool(main),
         "enabled": _enabled_script(name, root),
         "pid": main,
-        "user": _of(processes, main, "user") or _assigned("user", text),
-        "group": _of(processes, main, "group") or _assigned("group", text),
+        "user": _process_value(processes, main, "user") or _assigned("user", text),
+        "group": _process_value(processes, main, "group") or _assigned("group", text),
         "exec": None,
         "environment_files": [
             path for path in ("/etc/default/" + name, "/etc/sysconfig/" + name) if os.path.isfile(root + path)
@@ -150,7 +150,7 @@ def runit_service(name, processes, run, root=""):
     directory = RUNIT + name
     state = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", directory]).out)
     main = int(state.group(1)) if state else None
-    user = _of(processes, main, "user")
+    user = _process_value(processes, main, "user")
     return dict(
         NO_SERVICE,
         name=name,
@@ -161,7 +161,7 @@ def runit_service(name, processes, run, root=""):
         enabled=not os.path.exists(root + directory + "/down"),
         pid=main,
         user=user,
-        group=_of(processes, main, "group") or primary_group(user),
+        group=_process_value(processes, main, "group") or primary_group(user),
         scripts=[directory + "/run"],
     )
 
@@ -181,7 +181,7 @@ def primary_group(user):
         return None
 
 
-def _of(processes, pid, key):
+def _process_value(processes, pid, key):
     # type: (List[Dict[str, Any]], Optional[int], str) -> Optional[str]
     return next((process[key] for process in processes if process["pid"] == pid), None)
 

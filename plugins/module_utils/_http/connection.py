@@ -78,12 +78,12 @@ def target(params, server):
     return dict(params, **dict(server, port=server["port"] or params["port"]))
 
 
-def query_server(params, answer):
+def query_server(params, response):
     # type: (Dict[str, Any], Callable[[], Dict[str, Any]]) -> Dict[str, Any]
     """Return one server's response, or the error that prevented it."""
     server = {"host": params["host"], "port": params["port"], "reached": False, "error": None, "reason": None}
     try:
-        return dict(server, reached=True, **answer())
+        return dict(server, reached=True, **response())
     except FleetError as error:
         return dict(server, error=str(error), reason=error.facts["reason"])
 
@@ -151,11 +151,11 @@ def error_text(content):
 
 
 @contextlib.contextmanager
-def parsing(url, question, expected, remedy):
+def parsing(url, request, expected, remedy):
     # type: (str, str, str, str) -> Iterator[None]
     """Convert errors from parsing an unexpected response to FleetError."""
     try:
         yield
     except (ValueError, KeyError, AttributeError, TypeError) as error:
-        found = "The response of {0} to {1} cannot be understood: {2!r}".format(url, question, error)
+        found = "The response of {0} to {1} cannot be understood: {2!r}".format(url, request, error)
         raise FleetError(found, expected, remedy, reason="server")

@@ -33,7 +33,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Answer = collections.namedtuple("Answer", ["status", "version", "error"])
+ProbeResult = collections.namedtuple("ProbeResult", ["status", "version", "error"])
 """status: HTTP status, 0 without a response; version: the reported version number; error: why there is no response."""
 
 POLL_PAUSE = 0.01
@@ -43,7 +43,7 @@ ATTEMPT_LIMIT = 5.0
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
 
-def plain_version(text):
+def extract_version(text):
     # type: (Optional[str]) -> str
     """Extract 1.4.3 from "v1.4.3", "CouchDB/1.4.3 (Erlang OTP/25)" or "InfluxDB v1.4.3 (git: 0a1b2c3) (leveldb: 1.15)".
 
@@ -53,14 +53,14 @@ def plain_version(text):
     return number(found.group(1) if found else text or "").strip()
 
 
-def describe(answer):
-    # type: (Answer) -> str
-    if answer.error:
-        return "no response ({0})".format(answer.error)
-    return "status {0}, version {1}".format(answer.status, answer.version or "not given")
+def describe(response):
+    # type: (ProbeResult) -> str
+    if response.error:
+        return "no response ({0})".format(response.error)
+    return "status {0}, version {1}".format(response.status, response.version or "not given")
 
 
-def in_body(body, field):
+def json_field(body, field):
     # type: (bytes, str) -> str
     """Return the string at a path of keys in a JSON object, or ""."""
     try:
@@ -84,7 +84,7 @@ class Probe(object):
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise FleetError("{0!r} is not a valid URL".format(url), "http://HOST:PORT/PATH or https://HOST:PORT/PATH")
         self.url = url
-        self.version = plain_version(version)
+        self.version = extract_version(version)
         self.timeout = timeout
         self.port = parts.port or (443 if parts.scheme == "https" else 80)
         self._header = header
@@ -96,14 +96,14 @@ class Probe(object):
         self._target = (parts.path or "/") + ("?" + parts.query if parts.query else "")
         self._addresses = []  # type: List[Tuple[Any, ...]]
 
-    def passes(self, answer):
-        # type: (Answer) -> bool
+    def passes(self, response):
+        # type: (ProbeResult) -> bool
         """Status 401 with a version (InfluxDB's ping-auth-enabled) also counts as ready."""
-        ready = 200 <= answer.status < 300 or (answer.status == 401 and answer.version != "")
-        return ready and self.version in ("", answer.version)
+        ready = 200 <= response.status < 300 or (response.status == 401 and response.version != "")
+        return ready and self.version in ("", response.version)
 
     def ask(self, limit=ATTEMPT_LIMIT):
-        # type: (float) -> Answer
+        # type: (float) -> ProbeResult
         """Send one GET. Errors are returned, not raised."""
         try:
             connection = self.connection(limit)
@@ -112,7 +112,7 @@ class Probe(object):
             finally:
                 connection.close()
         except (EnvironmentError, HTTPException, ValueError) as error:
-            return Answer(0, "", "{0}".format(error) or type(error).__name__)
+            return ProbeResult(0, "", "{0}".format(error) or type(error).__name__)
 
     def connection(self, limit):
         # type: (float) -> HTTPConnection
@@ -122,14 +122,14 @@ class Probe(object):
         return connection
 
     def _get(self, connection):
-        # type: (HTTPConnection) -> Answer
+        # type: (HTTPConnection) -> ProbeResult
         connection.request("GET", self._target, headers={"Connection": "close"})
         response = connection.getresponse()
         if response.version < 10:  # Python 2.7 accepts any text as an HTTP 0.9 response
             raise HTTPException("not an HTTP response")
         in_body_of = self._field if response.status != 401 else None
-        said = in_body(response.read(BODY_LIMIT), in_body_of) if in_body_of else response.getheader(self._header)
-        return Answer(response.status, plain_version(said), "")
+        output = json_field(response.read(BODY_LIMIT), in_body_of) if in_body_of else response.getheader(self._header)
+        return ProbeResult(response.status, extract_version(output), "")
 
     def _connect(self, limit):
         # type: (float) -> Any
@@ -183,18 +183,18 @@ def wait_ready(probe, clock, sleep, failing):
     deadline = clock() + probe.timeout
     reason = ""
     while True:
-        answer = probe.ask()
-        if probe.passes(answer):
+        response = probe.ask()
+        if probe.passes(response):
             return
         if reason:
-            raise FleetError("{0}: {1}".format(_wanted(probe), reason))
+            raise FleetError("{0}: {1}".format(_not_ready(probe), reason))
         reason = failing()
         if not reason and clock() >= deadline:
-            reason = "not ready after {0:.0f} seconds, last response from {1}: {2}".format(probe.timeout, probe.url, describe(answer))
+            reason = "not ready after {0:.0f} seconds, last response from {1}: {2}".format(probe.timeout, probe.url, describe(response))
         if not reason:
             sleep(POLL_PAUSE)
 
 
-def _wanted(probe):
+def _not_ready(probe):
     # type: (Probe) -> str
     return "version {0} did not come up".format(probe.version) if probe.version else "the server did not come up"

@@ -95,8 +95,8 @@ def connect(host, port, timeout):
         try:
             return _remember(memo + ".direct", _direct(host, port, min(timeout, DIRECT_TIMEOUT)), timeout)
         except EnvironmentError as error:
-            was_cut_short = isinstance(error, socket.timeout) and timeout > DIRECT_TIMEOUT
-            if not routes.relay(host) and not was_cut_short:
+            was_interrupted = isinstance(error, socket.timeout) and timeout > DIRECT_TIMEOUT
+            if not routes.relay(host) and not was_interrupted:
                 raise
     relay = routes.relay(host)
     return _remember(memo + ".ssh", _relayed(relay, host, port, timeout), timeout) if relay else _direct(host, port, timeout)

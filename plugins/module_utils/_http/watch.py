@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Answer, Probe  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, ProbeResult  # noqa: F401
 
     Record = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -41,19 +41,19 @@ END_PAUSE = 0.05
 END_SLACK = 5.0
 
 
-class Notes(object):
+class WatchFiles(object):
     """A watch's record file, and the flag file that stops it."""
 
     def __init__(self, path):
         # type: (str) -> None
         self.path = path
-        self._word = path + ".end"
+        self._stop_file = path + ".end"
 
     def begin(self, url):
         # type: (str) -> Record
-        folder = os.path.dirname(self.path)
-        if not os.path.isdir(folder):
-            os.makedirs(folder, 0o700)
+        directory = os.path.dirname(self.path)
+        if not os.path.isdir(directory):
+            os.makedirs(directory, 0o700)
         record = {"url": url, "requests": 0, "failures": 0, "slowest": 0.0, "outages": [], "finished": False}  # type: Record
         self.save(record)
         return record
@@ -78,48 +78,48 @@ class Notes(object):
 
     def end(self):
         # type: () -> None
-        io.open(self._word, "w").close()
+        io.open(self._stop_file, "w").close()
 
     def is_ended(self):
         # type: () -> bool
-        return os.path.exists(self._word)
+        return os.path.exists(self._stop_file)
 
     def remove(self):
         # type: () -> None
-        for path in (self.path, self.path + ".new", self._word):
+        for path in (self.path, self.path + ".new", self._stop_file):
             if os.path.exists(path):
                 os.remove(path)
 
 
 def watch(record, probe, limit, notes, is_over, now, sleep, interval):
-    # type: (Record, Probe, float, Notes, Callable[[], bool], Callable[[], float], Callable[[float], Any], float) -> None
+    # type: (Record, Probe, float, WatchFiles, Callable[[], bool], Callable[[], float], Callable[[float], Any], float) -> None
     """Probe once per interval until is_over(). limit: timeout of one request in seconds."""
     while not is_over():
         begun = now()
-        answer = probe.ask(limit)
-        if _noted(record, probe.passes(answer), answer, begun, now()):
+        response = probe.ask(limit)
+        if _record_response(record, probe.passes(response), response, begun, now()):
             notes.save(record)
         sleep(max(0.0, interval - (now() - begun)))
     notes.save(dict(record, finished=True))
 
 
-def _noted(record, passes, answer, begun, ended):
-    # type: (Record, bool, Answer, float, float) -> bool
+def _record_response(record, passes, response, begun, ended):
+    # type: (Record, bool, ProbeResult, float, float) -> bool
     """Count one response, and return whether it began or ended an outage."""
     outages = record["outages"]
-    away = bool(outages) and outages[-1]["seconds"] is None
+    is_down = bool(outages) and outages[-1]["seconds"] is None
     record["requests"] += 1
     record["failures"] += 0 if passes else 1
     record["slowest"] = max(record["slowest"], round(ended - begun, 3) if passes else 0.0)
-    if passes and away:
+    if passes and is_down:
         outages[-1]["seconds"] = round(ended - outages[-1]["started"], 3)
-    elif not passes and not away:
-        outages.append({"started": round(begun, 3), "seconds": None, "error": describe(answer)})
-    return passes == away
+    elif not passes and not is_down:
+        outages.append({"started": round(begun, 3), "seconds": None, "error": describe(response)})
+    return passes == is_down
 
 
 def stopped(notes, patience, now, sleep):
-    # type: (Notes, float, Callable[[], float], Callable[[float], Any]) -> Record
+    # type: (WatchFiles, float, Callable[[], float], Callable[[float], Any]) -> Record
     """Stop the watch and return its record. finished is false if its process was killed."""
     record = notes.read()
     if not record:

@@ -115,7 +115,7 @@ class Client(object):
     def ping(self):
         # type: () -> Dict[str, Optional[str]]
         """Version and build of the server."""
-        with _explained(self.url):
+        with _library_errors(self.url):
             response = self._ping()
         found = response.headers.get("X-Influxdb-Version")
         if not found:
@@ -141,7 +141,7 @@ class Client(object):
             return refusal
         return self._transport.request("ping", expected_response_code=204)
 
-    def asks_for_password(self):
+    def requires_authentication(self):
         # type: () -> bool
         """Return whether the server refuses a query without credentials."""
         try:
@@ -155,7 +155,7 @@ class Client(object):
     def writes(self, seconds):
         # type: (int) -> Dict[str, int]
         """Count HTTP writes for some seconds, by "user:address" or address. Needs 1.3 or later."""
-        with _explained(self.url):
+        with _library_errors(self.url):
             found = self._transport.request("debug/requests", params={"seconds": seconds}).json()
             return {name: found[name]["writes"] for name in found if found[name]["writes"]}
 
@@ -164,7 +164,7 @@ class Client(object):
         """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown`` instead."""
         body = urlencode({"q": to_bytes(text)})
         headers = {"Accept": "application/json", "Content-Type": "application/x-www-form-urlencoded"}
-        with _explained(self.url):
+        with _library_errors(self.url):
             document = self._transport.request("query", method="POST", data=body, headers=headers).json()
             list(_series(document, shown))
 
@@ -195,7 +195,7 @@ class Client(object):
         params = dict(options, q=text, chunked="true")
         if database is not None:
             params["db"] = database
-        with _explained(self.url):
+        with _library_errors(self.url):
             response = transport.request("query", params=params, stream=True)
             for document in itertools.chain.from_iterable(documents(response.iter_content(READ_SIZE))):
                 for series in _series(document, text):
@@ -240,14 +240,14 @@ def _series(document, text):
     results = document.get("results", [])
     errors = [part["error"] for part in [document] + results if part.get("error")]
     if errors:
-        raise _refused(to_native(errors[0]), text)
+        raise _query_error(to_native(errors[0]), text)
     for result in results:
         for series in result.get("series", []):
             if series.get("values"):
                 yield series
 
 
-def _refused(error, text):
+def _query_error(error, text):
     # type: (str, str) -> FleetError
     if re.search(r"authoriz|authenticat|requires admin", error):
         return _no_admin(error)
@@ -276,14 +276,14 @@ def _no_admin(error):
 
 
 @contextlib.contextmanager
-def _explained(url):
+def _library_errors(url):
     # type: (str) -> Iterator[None]
     """Translate the library's exceptions. They contain no credentials, because the URL has none."""
     try:
         with session.request_errors(url, "an InfluxDB server"):
             yield
     except InfluxDBClientError as error:
-        raise _rejected(url, error.code, connection.error_text(error.content))
+        raise _status_error(url, error.code, connection.error_text(error.content))
     except InfluxDBServerError as error:
         raise FleetError(
             "{0} returned an error: {1}".format(url, connection.error_text(error.args[0])),
@@ -300,7 +300,7 @@ def _explained(url):
         )
 
 
-def _rejected(url, code, text):
+def _status_error(url, code, text):
     # type: (str, Optional[int], str) -> FleetError
     if code in (401, 403):
         return _no_admin(text)

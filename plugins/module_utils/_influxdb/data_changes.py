@@ -32,14 +32,14 @@ RESTORE_LIMIT = 300
 """Timeout in seconds for influxd restore, which normally takes under a second."""
 
 
-def data_changes(parameters, folder, run_command, clock):
+def data_changes(parameters, directory, run_command, clock):
     # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> List[DataChange]
-    """Return the migrations that node_swap's options request, in order. folder is the swap's backup directory."""
+    """Return the migrations that node_swap's options request, in order. directory is the swap's backup directory."""
     changes = []  # type: List[DataChange]
     if parameters["shards"]:
         changes.append(Shards(Conversion(parameters["shards"], run_command)))
     if parameters["metastore"]:
-        changes.append(Metastore(parameters["metastore"], folder, run_command, clock))
+        changes.append(Metastore(parameters["metastore"], directory, run_command, clock))
     return changes
 
 
@@ -58,9 +58,9 @@ class Shards(DataChange):
 
     def is_unfinished(self):
         # type: () -> bool
-        return self.conversion.is_unproved()
+        return self.conversion.is_unverified()
 
-    def is_to_be_undone(self):
+    def needs_undo(self):
         # type: () -> bool
         return bool(self.conversion.undoable())
 
@@ -93,14 +93,14 @@ class Shards(DataChange):
 
 
 class Metastore(DataChange):
-    """The metastore migration. params is node_swap's option metastore, and folder receives the original state."""
+    """The metastore migration. params is node_swap's option metastore, and directory receives the original state."""
 
     step = "metastore"
 
-    def __init__(self, params, folder, run_command, clock):
+    def __init__(self, params, directory, run_command, clock):
         # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> None
         self.params = params
-        self.folder = folder
+        self.directory = directory
         self.run_command = run_command
         self.clock = clock
         self.meta = os.path.realpath(os_path(params["meta_dir"]))
@@ -110,7 +110,7 @@ class Metastore(DataChange):
         """Return whether meta.db exists, which 0.10 and 0.11 never create."""
         return os.path.exists(os.path.join(self.meta, META_DB))
 
-    is_to_be_undone = needs_copy
+    needs_undo = needs_copy
 
     def refuse_stale(self):
         # type: () -> None
@@ -119,7 +119,7 @@ class Metastore(DataChange):
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
-        keep = os.path.join(self.folder, "metastore")
+        keep = os.path.join(self.directory, "metastore")
         params = dict(self.params, keep=keep, timeout=RESTORE_LIMIT)
         return bool(restore(params, self.run_command, self.clock)["changed"])
 
@@ -128,14 +128,14 @@ class Metastore(DataChange):
         """Move aside the shards that the old metastore lacks. The old version would reuse their ids and serve their contents."""
         if not self.needs_copy():
             return False
-        folders = [os_path(self.params[name]) for name in ("data_dir", "wal_dir")]
-        unknown = shards_on_disk(folders) - shards_of(load(os_path(self.params["backup"])), deleted=True)
+        directories = [os_path(self.params[name]) for name in ("data_dir", "wal_dir")]
+        unknown = shards_on_disk(directories) - shards_of(load(os_path(self.params["backup"])), deleted=True)
         moved = []
-        for folder in folders:
+        for directory in directories:
             for database, policy, number in sorted(unknown):
-                shard = os.path.join(folder, os_path(database), os_path(policy), str(number))
+                shard = os.path.join(directory, os_path(database), os_path(policy), str(number))
                 if os.path.lexists(shard):
-                    moved.append(move_aside(shard, folder))
+                    moved.append(move_aside(shard, directory))
         if moved:
             note("shards that the old version does not know were moved away: {0}".format(", ".join(moved)))
         return bool(moved)

@@ -36,7 +36,7 @@ def read_info(client, gather, has_user):
     """Return the result of influxdb_info for the parts in gather."""
     info = client.ping()  # type: Dict[str, Any]
     info["version_tuple"] = version_tuple(info["version"])
-    info["auth_enabled"] = client.asks_for_password()
+    info["auth_enabled"] = client.requires_authentication()
     info["authenticated"] = (has_user and _accepted(client)) if info["auth_enabled"] else None
     if "metadata" in gather:
         info["metadata"] = read_metadata(client)

@@ -37,7 +37,7 @@ DEPRECATED = "deprecated config"
 """Logged for a section that has its old name (influxdata/influxdb, cmd/influxd/run/config.go)."""
 
 LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
-MOST_LISTENERS = 20
+MAX_LISTENERS = 20
 PAUSE = 0.02
 
 
@@ -62,19 +62,19 @@ def become(owner):
         os.setuid(owner.pw_uid)
 
 
-def harmless(folder):
+def isolating_environment(directory):
     # type: (str) -> Dict[str, str]
     """Return environment variables that isolate a test server from production's data, ports and peers.
 
     Port 0 selects a free port. influxd ignores variables for unknown or absent settings.
     """
-    found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(folder, name) for name in ("META", "DATA")}
-    found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(folder, "WAL")
+    found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(directory, name) for name in ("META", "DATA")}
+    found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(directory, "WAL")
     found.update(INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false")
     for name in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
         found["INFLUXDB_{0}_ENABLED".format(name)] = "false"
     found["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
-    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in input_sections(MOST_LISTENERS)]:
+    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in input_sections(MAX_LISTENERS)]:
         found["INFLUXDB_{0}BIND_ADDRESS".format(name)] = "127.0.0.1:0"
     return found
 
@@ -95,13 +95,13 @@ def rehearse(params, show, clock, sleep):
 def _rehearse(program, params, show, clock, sleep):
     # type: (str, Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
     owner = service_user(params["user"])
-    folder = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
+    directory = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
     try:
-        os.chown(folder, owner.pw_uid, owner.pw_gid)
-        config = readable_copy(params["staged_config"], folder, owner) if params["staged_config"] else params["config"]
+        os.chown(directory, owner.pw_uid, owner.pw_gid)
+        config = readable_copy(params["staged_config"], directory, owner) if params["staged_config"] else params["config"]
         unit = restart.environment(show(params["service"]).get("Environment", ""), params["environment_files"])
-        environ = dict(unit, PATH=PATH, HOME=folder, **harmless(folder))
-        log = os.path.join(folder, "log")
+        environ = dict(unit, PATH=PATH, HOME=directory, **isolating_environment(directory))
+        log = os.path.join(directory, "log")
         begun = clock()
         problem = _startup_error(program, config, environ, log, owner, params["timeout"], clock, sleep)
         return {
@@ -112,7 +112,7 @@ def _rehearse(program, params, show, clock, sleep):
             "seconds": round(clock() - begun, 3),
         }
     finally:
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 def service_user(user):
@@ -123,10 +123,10 @@ def service_user(user):
         raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
 
 
-def readable_copy(source, folder, owner):
+def readable_copy(source, directory, owner):
     # type: (str, str, Any) -> str
     """Copy a root-owned file so that the user can read it."""
-    path = os.path.join(folder, "influxdb.conf")
+    path = os.path.join(directory, "influxdb.conf")
     shutil.copyfile(source, path)
     os.chmod(path, 0o400)
     os.chown(path, owner.pw_uid, owner.pw_gid)

@@ -53,7 +53,7 @@ class Restore(DataChange):
         # type: () -> bool
         return self._progress().get("done", "restored") != "restored"
 
-    def is_to_be_undone(self):
+    def needs_undo(self):
         # type: () -> bool
         return self.is_unfinished() or (self.is_requested and bool(self.source) and not self._progress())
 
@@ -101,7 +101,7 @@ class Restore(DataChange):
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        if not self.is_to_be_undone():
+        if not self.needs_undo():
             return False
         progress = self._progress() or self._save(self._free_suffix(), "nothing")
         suffix = progress["suffix"]

@@ -59,7 +59,7 @@ class SwapSnapshots(Snapshots):
     def prepare(self):
         # type: () -> None
         """Before an upgrade this is also the last chance to notice damage while the old process still serves the data."""
-        if self._warn and self._restore.is_to_be_undone():
+        if self._warn and self._restore.needs_undo():
             return
         with self._guarded():
             builder = self._building()

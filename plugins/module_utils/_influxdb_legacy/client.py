@@ -29,7 +29,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ARGUMENTS = connection.arguments(8086)
 
-Answer = collections.namedtuple("Answer", ["code", "text", "version"])
+Response = collections.namedtuple("Response", ["code", "text", "version"])
 """code: HTTP status; text: the body; version: the header X-Influxdb-Version, shortened to the number."""
 
 HAS_SPACES = (0, 8)
@@ -138,15 +138,15 @@ class Client(object):
     def version(self):
         # type: () -> str
         """Return the version from the /ping header. No credentials are sent."""
-        answer = self._transport.send("GET", "/ping", anonymous=True)
-        if not answer.version:
+        response = self._transport.send("GET", "/ping", anonymous=True)
+        if not response.version:
             raise FleetError(
-                "{0} responded with {1}, but without a version".format(self.url, answer.code),
+                "{0} responded with {1}, but without a version".format(self.url, response.code),
                 "an InfluxDB server",
                 "check host and port",
                 reason="server",
             )
-        return to_native(answer.version)
+        return to_native(response.version)
 
     def databases(self):
         # type: () -> List[str]
@@ -173,11 +173,11 @@ class Client(object):
         A missing series gives [], as does a missing database on 0.7.
         """
         path = "/db/{0}/series".format(segment(database))
-        answer = self._transport.send("GET", path, (("q", statement), ("time_precision", "u")))
-        if answer.code == 400 and UNKNOWN_SERIES.match(answer.text):
+        response = self._transport.send("GET", path, (("q", statement), ("time_precision", "u")))
+        if response.code == 400 and UNKNOWN_SERIES.match(response.text):
             return []
-        self._check("GET", path, answer)
-        return self._parsed(path, answer.text)
+        self._check("GET", path, response)
+        return self._parsed(path, response.text)
 
     def series(self, database, regex):
         # type: (str, str) -> List[str]
@@ -203,39 +203,39 @@ class Client(object):
 
     def create_space(self, database, space):
         # type: (str, Dict[str, Any]) -> None
-        self._ask("POST", "/cluster/shard_spaces/{0}".format(segment(database)), body=space)
+        self._request("POST", "/cluster/shard_spaces/{0}".format(segment(database)), body=space)
 
     def change_space(self, database, space):
         # type: (str, Dict[str, Any]) -> None
         """The server replaces all fields."""
-        self._ask("POST", _space_path(database, space["name"]), body=space)
+        self._request("POST", _space_path(database, space["name"]), body=space)
 
     def remove_space(self, database, name):
         # type: (str, str) -> None
         """The space must exist. Otherwise a server with other spaces in the database crashes, now and at every start."""
-        self._ask("DELETE", _space_path(database, name))
+        self._request("DELETE", _space_path(database, name))
 
     def migrate(self, pause):
         # type: (str) -> bool
         """Start the migration. Return False if one is already running."""
-        answer = self._transport.send("POST", "/cluster/migrate_data", (("pause", pause),))
-        if answer.code == RUNNING:
+        response = self._transport.send("POST", "/cluster/migrate_data", (("pause", pause),))
+        if response.code == RUNNING:
             return False
-        if answer.code == BAD_PAUSE and answer.text.strip() == u"{}":
+        if response.code == BAD_PAUSE and response.text.strip() == u"{}":
             raise FleetError(
                 "The server rejects the pause {0}".format(pause),
                 "a Go duration, such as 100ms",
                 "correct pause",
                 reason="pause",
             )
-        self._check("POST", "/cluster/migrate_data", answer)
+        self._check("POST", "/cluster/migrate_data", response)
         return True
 
     # Requests
 
     def _get(self, path):
         # type: (str) -> Any
-        return self._parsed(path, self._ask("GET", path))
+        return self._parsed(path, self._request("GET", path))
 
     def _parsed(self, path, text):
         # type: (str, str) -> Any
@@ -249,32 +249,32 @@ class Client(object):
                 reason="server",
             )
 
-    def _ask(self, method, path, body=None):
+    def _request(self, method, path, body=None):
         # type: (str, str, Optional[Dict[str, Any]]) -> str
-        answer = self._transport.send(method, path, body=body)
-        self._check(method, path, answer)
-        return answer.text
+        response = self._transport.send(method, path, body=body)
+        self._check(method, path, response)
+        return response.text
 
-    def _check(self, method, path, answer):
-        # type: (str, str, Answer) -> None
-        if not 200 <= answer.code < 300:
-            raise refused("{0} {1}".format(method, path), answer)
+    def _check(self, method, path, response):
+        # type: (str, str, Response) -> None
+        if not 200 <= response.code < 300:
+            raise response_error("{0} {1}".format(method, path), response)
 
 
-def refused(request, answer):
-    # type: (str, Answer) -> FleetError
+def response_error(request, response):
+    # type: (str, Response) -> FleetError
     """Convert an error response to a FleetError."""
-    text = to_native(answer.text.strip()[:200])
-    found = "The server responded with {0} to {1}: {2}".format(answer.code, request, text or "nothing")
+    text = to_native(response.text.strip()[:200])
+    found = "The server responded with {0} to {1}: {2}".format(response.code, request, text or "nothing")
     for beginning, reason, expected, remedy in KNOWN_ERRORS:
         if re.search(beginning, text):
             return FleetError(found, expected, remedy, reason=reason)
-    if answer.code == 401:
+    if response.code == 401:
         return FleetError(found, "a cluster administrator", "correct username and password", reason="credentials")
     return FleetError(found, "a successful response", "see the log of the server", reason="server")
 
 
-def release(version):
+def parse_version(version):
     # type: (str) -> Tuple[int, ...]
     """Parse 0.8.3 as (0, 8, 3). Return () for anything that is not a version."""
     found = re.match(r"(\d+)\.(\d+)\.(\d+)", version)
@@ -284,7 +284,7 @@ def release(version):
 def require_legacy(version, oldest=(0, 7)):
     # type: (str, Tuple[int, ...]) -> None
     """Reject a server that is not InfluxDB 0.7 or 0.8."""
-    if not oldest <= release(version) < END:
+    if not oldest <= parse_version(version) < END:
         raise FleetError(
             "The server is InfluxDB {0}".format(version),
             "InfluxDB 0.8" if oldest >= HAS_SPACES else "InfluxDB 0.7 or 0.8",

@@ -19,8 +19,8 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession, basic_auth
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import plain_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Answer, Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Client, Response
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
@@ -44,7 +44,7 @@ class Transport(object):
         self._user = (to_text(params["username"] or u""), to_text(params["password"] or u""))
 
     def send(self, method, path, query=(), body=None, anonymous=False):
-        # type: (str, str, Tuple[Tuple[str, str], ...], Any, bool) -> Answer
+        # type: (str, str, Tuple[Tuple[str, str], ...], Any, bool) -> Response
         """The server splits basic authentication at every colon, so credentials that contain one go into the query string."""
         with_user = bool(self._user[0]) and not anonymous
         in_query = with_user and u":" in u"".join(self._user)
@@ -57,4 +57,4 @@ class Transport(object):
             headers=basic_auth(*self._user) if with_user and not in_query else None,
         )
         text = to_text(response.content, errors="surrogate_or_replace")
-        return Answer(response.status_code, text, plain_version(response.headers.get("X-Influxdb-Version")))
+        return Response(response.status_code, text, extract_version(response.headers.get("X-Influxdb-Version")))

@@ -85,15 +85,15 @@ def _take_points(client, params, content):
     spans, length, ends = shard_spans(client), bucket_length(params["bucket"]), content["until"]
     if params.get("values") and not params["until"]:
         ends = max([ends] + [span[2] for span in spans])
-    buckets, homes = bucket_list(content["metadata"]["databases"], spans, length, content["since"], ends), spaces_by_series(client)
-    counted = count_within(client, alternating(buckets), spans, homes, params["row_budget"])
+    buckets, series_spaces = bucket_list(content["metadata"]["databases"], spans, length, content["since"], ends), spaces_by_series(client)
+    counted = count_within(client, alternating(buckets), spans, series_spaces, params["row_budget"])
     content.update(parts=len(buckets), covered=len(counted), buckets=[bucket for bucket in counted if bucket["counts"]], skipped=[])
     add_expiry(client, content["buckets"])
     if len(counted) < len(buckets):
         content["skipped"].append(u"{0} of {1}: row_budget is used up".format(len(buckets) - len(counted), plural(len(buckets), "bucket")))
     if params.get("values"):
         digests = Digests()
-        read_values(client, digests, content, spans, homes)
+        read_values(client, digests, content, spans, series_spaces)
         content["digests"] = digests.pack()
         for bucket, series, column, number in _each_count(content):
             place = _place(bucket, series)
@@ -104,16 +104,16 @@ def take_again(client, before):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
     """Read the same buckets as the baseline."""
     metadata = read_metadata(client)
-    there = metadata["databases"]
-    homes = spaces_by_series(client) if before["buckets"] else {}
+    present = metadata["databases"]
+    series_spaces = spaces_by_series(client) if before["buckets"] else {}
     buckets = [
-        dict(bucket, counts=count(client, bucket, bucket["counts"], homes) if bucket["database"] in there else {})
+        dict(bucket, counts=count(client, bucket, bucket["counts"], series_spaces) if bucket["database"] in present else {})
         for bucket in before["buckets"]
     ]
     content = dict(before, metadata=metadata, buckets=buckets)
     if "digests" in before:
         digests = Digests(Digests.unpack(before["digests"]))
-        read_values(client, digests, content, shard_spans(client), homes)
+        read_values(client, digests, content, shard_spans(client), series_spaces)
         content["digests"] = digests.pack()
     return content
 
@@ -247,14 +247,14 @@ def compare(before, after, most, now=0):
     # type: (Dict[str, Any], Dict[str, Any], int, float) -> Dict[str, Any]
     """Compare two contents, listing at most this many differences. now: seconds since 1970."""
     comparison = Comparison(before.get("skipped") or uncovered(before["covered"], before["parts"], "bucket"))
-    old, new = things(before["metadata"]), things(after["metadata"])
-    comparison.differences = [u"{0} is gone".format(thing) for thing in sorted(old - new)]
+    old, new = metadata_objects(before["metadata"]), metadata_objects(after["metadata"])
+    comparison.differences = [u"{0} is gone".format(label) for label in sorted(old - new)]
     comparison.additions = sorted(new - old)
-    there = {_place(bucket, series): counts for bucket in after["buckets"] for series, counts in bucket["counts"].items()}
-    retained = dict(before, buckets=[_retained(comparison, bucket, there, now * SECOND) for bucket in before["buckets"]])
+    present = {_place(bucket, series): counts for bucket in after["buckets"] for series, counts in bucket["counts"].items()}
+    retained = dict(before, buckets=[_retained(comparison, bucket, present, now * SECOND) for bucket in before["buckets"]])
     if comparison.expired_values:
         comparison.notes.append(u"{0} expired by retention policy".format(plural(comparison.expired_values, "value")))
-    comparable = _compare_counts(comparison, retained, there)
+    comparable = _compare_counts(comparison, retained, present)
     if "digests" in before:
         for outcome in outcomes(Digests.unpack(before["digests"]), Digests.unpack(after["digests"])):
             if outcome.place in comparable:
@@ -264,7 +264,7 @@ def compare(before, after, most, now=0):
     return comparison.result(most)
 
 
-def things(metadata):
+def metadata_objects(metadata):
     # type: (Dict[str, Any]) -> Any
     """Return a description of every metadata object."""
     found = {u'Database "{0}"'.format(name) for name in metadata["databases"]}
@@ -275,13 +275,13 @@ def things(metadata):
     return found
 
 
-def _retained(comparison, bucket, there, now):
+def _retained(comparison, bucket, present, now):
     # type: (Comparison, Dict[str, Any], Dict[Any, Dict[str, int]], float) -> Dict[str, Any]
     """Return the bucket without the series from which retention has removed values. now: microseconds."""
     counts = dict(bucket["counts"])
     for series, (first, last) in sorted(bucket.get("expiry", {}).items()):
         place, columns = _place(bucket, series), counts.get(series, {})
-        if first <= now and any(there.get(place, {}).get(column, 0) < columns[column] for column in columns):
+        if first <= now and any(present.get(place, {}).get(column, 0) < columns[column] for column in columns):
             del counts[series]
             if last <= now:
                 comparison.expired_values += sum(columns.values())
@@ -290,11 +290,11 @@ def _retained(comparison, bucket, there, now):
     return dict(bucket, counts=counts)
 
 
-def _compare_counts(comparison, before, there):
+def _compare_counts(comparison, before, present):
     # type: (Comparison, Dict[str, Any], Dict[Any, Dict[str, int]]) -> Any
     """Report a lost series once and other losses by column, and return the places of the series that remain."""
     rows = rows_of(before)
-    gone = {(database, series) for database in rows for series in rows[database]} - {(place[0], place[3]) for place in there}
+    gone = {(database, series) for database in rows for series in rows[database]} - {(place[0], place[3]) for place in present}
     for database, series in sorted(gone):
         text = u'Database "{0}", series "{1}": {2} before, none after'
         comparison.differences.append(text.format(database, series, plural(rows[database][series], "row")))
@@ -303,7 +303,7 @@ def _compare_counts(comparison, before, there):
         if (bucket["database"], series) not in gone:
             place = _place(bucket, series)
             places.add(place)
-            comparison.counts(_describe(place, column), number, there.get(place, {}).get(column, 0))
+            comparison.counts(_describe(place, column), number, present.get(place, {}).get(column, 0))
     return places
 
 

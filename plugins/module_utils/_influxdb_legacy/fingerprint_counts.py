@@ -20,7 +20,7 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, parse_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import shards_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import query_regex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
@@ -37,10 +37,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 KEYS = ("time", "sequence_number")
 SECOND, HOUR = MICROSECONDS["s"], MICROSECONDS["h"]
 
-PLAIN = re.compile(r'^[^."\\]+$')
+QUERYABLE = re.compile(r'^[^."\\]+$')
 """Columns that can be queried by name. The server reads a dot as a series prefix, drops a backslash, and overflows on a quote."""
 
-EVERY = u"/.*/"
+ALL_SERIES = u"/.*/"
 REGEX_LENGTH = 3000
 """Maximum length of a regular expression, which is sent in the URL."""
 
@@ -56,13 +56,13 @@ def shard_spans(client):
 def spaces_by_series(client):
     # type: (Any) -> Dict[str, Dict[str, str]]
     """Return {database: {series: shard space}} for databases whose spaces must be queried separately."""
-    homes = {}  # type: Dict[str, Dict[str, str]]
-    spaces = ordered(client.spaces()) if release(client.version()) >= HAS_SPACES else []
+    series_spaces = {}  # type: Dict[str, Dict[str, str]]
+    spaces = ordered(client.spaces()) if parse_version(client.version()) >= HAS_SPACES else []
     for database in {space["database"] for space in spaces}:
         mine = [space for space in spaces if space["database"] == database]
         if not same_length(mine):
-            homes[to_text(database)] = space_of_series(client, database, mine)
-    return homes
+            series_spaces[to_text(database)] = space_of_series(client, database, mine)
+    return series_spaces
 
 
 def space_of_series(client, database, spaces):
@@ -71,12 +71,12 @@ def space_of_series(client, database, spaces):
     return {name: space["name"] for space in reversed(spaces) for name in client.series(database, query_regex(space["regex"]))}
 
 
-def together(names, homes):
+def group_by_space(names, series_spaces):
     # type: (Any, Dict[str, str]) -> List[List[str]]
-    """Group series names by shard space. homes: {series: shard space}."""
+    """Group series names by shard space. series_spaces: {series: shard space}."""
     found = {}  # type: Dict[str, List[str]]
     for name in sorted(names):
-        found.setdefault(homes.get(name, u""), []).append(name)
+        found.setdefault(series_spaces.get(name, u""), []).append(name)
     return [found[space] for space in sorted(found)]
 
 
@@ -112,12 +112,12 @@ def within(start, end):
     return u"where {0}time < {1}u".format(lower, end - 1)
 
 
-def count_within(client, buckets, spans, homes, budget):
+def count_within(client, buckets, spans, series_spaces, budget):
     # type: (Any, List[Dict[str, Any]], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]], int) -> List[Dict[str, Any]]
     """Count buckets until the budget is reached (0: unlimited), and return them in time order."""
     counted, used = [], 0
     for bucket in buckets:
-        counts = count(client, bucket, columns_of(client, bucket, spans, homes), homes)
+        counts = count(client, bucket, columns_of(client, bucket, spans, series_spaces), series_spaces)
         used += sum(len(counts[series]) for series in counts)
         if 0 < budget < used:
             break
@@ -125,13 +125,13 @@ def count_within(client, buckets, spans, homes, budget):
     return sorted(counted, key=lambda bucket: (bucket["end"], bucket["database"]))
 
 
-def columns_of(client, bucket, spans, homes):
+def columns_of(client, bucket, spans, series_spaces):
     # type: (Any, Dict[str, Any], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]]) -> Dict[str, Any]
     """Return {series: columns}. Each shard is queried, because a row has only the columns of its own shard."""
     found = {}  # type: Dict[str, Any]
-    apart = homes.get(bucket["database"])
-    every = [regex for names in together(apart, apart) for regex in regexes(names)] if apart else [EVERY]
-    for start, end in pieces(bucket, spans):
+    apart = series_spaces.get(bucket["database"])
+    every = [regex for names in group_by_space(apart, apart) for regex in regexes(names)] if apart else [ALL_SERIES]
+    for start, end in split_at_shards(bucket, spans):
         for regex in every:
             statement = u"select * from {0} {1} limit 1".format(regex, within(start, end))
             for table in client.query(bucket["database"], statement):
@@ -139,7 +139,7 @@ def columns_of(client, bucket, spans, homes):
     return found
 
 
-def pieces(bucket, spans):
+def split_at_shards(bucket, spans):
     # type: (Dict[str, Any], List[Tuple[Optional[str], int, int]]) -> List[Tuple[Optional[int], int]]
     """Split a bucket at shard boundaries."""
     edges = {edge for span in spans if span[0] in (None, bucket["database"]) for edge in span[1:]}
@@ -147,17 +147,17 @@ def pieces(bucket, spans):
     return list(zip([bucket["start"]] + cuts, cuts + [bucket["end"]]))
 
 
-def count(client, bucket, columns, homes):
+def count(client, bucket, columns, series_spaces):
     # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
-    """Return a bucket's {series: {column: non-null values}}, without zeros. homes: {series: shard space}."""
-    apart = homes.get(bucket["database"], {})
+    """Return a bucket's {series: {column: non-null values}}, without zeros. series_spaces: {series: shard space}."""
+    apart = series_spaces.get(bucket["database"], {})
     counts = {}  # type: Dict[str, Dict[str, int]]
     for column in sorted({column for series in columns for column in columns[series]}):
         names = [name for name in columns if column in columns[name]]
         every = len(names) == len(columns) and not apart
-        for part in together(names, apart):
-            if PLAIN.match(column):
-                found = _counted(client, bucket, column, part, EVERY if every else one_of(part))
+        for part in group_by_space(names, apart):
+            if QUERYABLE.match(column):
+                found = _counted(client, bucket, column, part, ALL_SERIES if every else one_of(part))
             else:
                 found = list(_read(client, bucket, column, part))
             for series, number in found:
@@ -182,9 +182,9 @@ def _counted(client, bucket, column, names, regex):
         except FleetError as error:
             if error.facts.get("reason") != "column":
                 raise
-            if regex != EVERY and len(names) == 1:
+            if regex != ALL_SERIES and len(names) == 1:
                 return []
-    half = 0 if regex == EVERY else len(names) // 2
+    half = 0 if regex == ALL_SERIES else len(names) // 2
     parts = [part for part in (names[:half], names[half:]) if part]
     return [found for part in parts for found in _counted(client, bucket, column, part, one_of(part))]
 

@@ -17,9 +17,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verifica
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import (
     KEYS,
     SECOND,
-    pieces,
+    group_by_space,
     regexes,
-    together,
+    split_at_shards,
     within,
 )
 
@@ -32,25 +32,25 @@ PAGE = 20000
 """The most rows of one series in one response."""
 
 
-def read_values(client, digests, content, spans, homes):
+def read_values(client, digests, content, spans, series_spaces):
     # type: (Any, Any, Dict[str, Any], List[Any], Dict[str, Dict[str, str]]) -> None
     """Add the values of the counted buckets to digests, each with its time and sequence number."""
     recent = content["until"] - RECENT_SECONDS * SECOND
     for bucket in content["buckets"]:
         database = bucket["database"]
-        for regex, rows in _queries(bucket["counts"], homes.get(database, {})):
+        for regex, rows in _queries(bucket["counts"], series_spaces.get(database, {})):
             # One shard at a time: a response has the columns of its shard.
-            for start, end in pieces(bucket, spans):
+            for start, end in split_at_shards(bucket, spans):
                 share = 1 if start is None else (end - start) / (bucket["end"] - (bucket["start"] or 0))
                 for table in _tables(client, database, regex, (start, end, int(rows * share)), bucket["start"]):
                     _add(digests, (database, bucket["start"], bucket["end"], table["name"]), table, recent)
 
 
-def _queries(counts, homes):
+def _queries(counts, series_spaces):
     # type: (Dict[str, Dict[str, int]], Dict[str, str]) -> Iterator[Tuple[str, int]]
     """Yield regular expressions that read small series together, each with the expected number of rows."""
     rows = {name: max(columns.values()) for name, columns in counts.items()}
-    for names in together(rows, homes):
+    for names in group_by_space(rows, series_spaces):
         for batch in batches(names, lambda name: rows[name], PAGE // 2):
             for regex in regexes(batch):
                 yield regex, sum(rows[name] for name in batch)

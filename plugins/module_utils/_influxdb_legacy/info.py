@@ -12,7 +12,7 @@ from operator import itemgetter
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
     HAS_SPACES,
-    release,
+    parse_version,
     require_legacy,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, RotatingLog
@@ -39,7 +39,7 @@ def read_legacy(client, params):
         "storage": lambda: _storage(params["data_dir"], params["log_file"]),
     }  # type: Dict[str, Callable[[], Any]]
     found = {part: parts[part]() for part in params["gather"]}
-    return dict(found, changed=False, version=version, version_tuple=list(release(version)))
+    return dict(found, changed=False, version=version, version_tuple=list(parse_version(version)))
 
 
 def _metadata(client, version):
@@ -50,7 +50,7 @@ def _metadata(client, version):
         "users": {database: client.users(database) for database in databases},
         "cluster_admins": client.cluster_admins(),
         "servers": len(client.servers()),
-        "shard_spaces": ordered(client.spaces()) if release(version) >= HAS_SPACES else None,
+        "shard_spaces": ordered(client.spaces()) if parse_version(version) >= HAS_SPACES else None,
     }
 
 

@@ -34,9 +34,9 @@ STARTED = "Starting Influx Server"
 BEGUN = "Starting Migration"
 SHARD = re.compile(r"^(?:Migrating|(?P<skipped>Already migrated)) (?P<shard>\S+?)(?:\. Skipping)?$")
 FINISHED_DATABASE = re.compile(r"^Done migrating (.*) for shard$")
-GIVEN_UP = ("Migration error getting shard", "Error migrating database", "Problem writing migration marker")
+FATAL_ERRORS = ("Migration error getting shard", "Error migrating database", "Problem writing migration marker")
 """Prefixes of the errors that leave a shard unmarked."""
-PUT_AWAY = re.compile(r"\.[0-9]{3}$")
+ROTATED = re.compile(r"\.[0-9]{3}$")
 DAY = 86400
 """Maximum seconds between the start of a migration and its first marker."""
 
@@ -70,7 +70,7 @@ class MigrationLog(object):
         # type: (str) -> None
         self.path = path
         self.exists = False
-        self.tells = False
+        self.is_usable = False
         self.begun = 0
         self.run = None  # type: Optional[Run]
         self.attempts = {}  # type: Dict[str, Attempt]
@@ -99,7 +99,7 @@ class MigrationLog(object):
     def is_running(self, marks):
         # type: (Dict[str, bool]) -> Optional[bool]
         """Return whether the migration is running, or None if the log does not show it."""
-        if not self.tells:
+        if not self.is_usable:
             return None
         return not self.has_ended(marks)
 
@@ -120,7 +120,7 @@ class MigrationLog(object):
         found = LINE.match(line)
         if not found:
             return
-        self.tells = self.tells or found.group("level") == "INFO"
+        self.is_usable = self.is_usable or found.group("level") == "INFO"
         if found.group("text").startswith(STARTED):
             self.run = self._current = None
         elif found.group("text") == BEGUN:
@@ -147,7 +147,7 @@ class MigrationLog(object):
     def _fail(self, run, text, line):
         # type: (Run, str, str) -> None
         (self._current or run).errors.append(line)
-        if self._current and text.startswith(GIVEN_UP):
+        if self._current and text.startswith(FATAL_ERRORS):
             self._current.given_up = True
 
     def _step(self, run, source, text):
@@ -191,7 +191,7 @@ class RotatingLog(MigrationLog):
         # type: () -> List[Tuple[float, str]]
         """Return modification time and path of the unread rotated files, oldest first."""
         directory, name = os.path.split(os_path(self.path))
-        paths = [os.path.join(directory, one) for one in list_dir(directory) if one.startswith(name) and PUT_AWAY.match(one[len(name) :])]
+        paths = [os.path.join(directory, one) for one in list_dir(directory) if one.startswith(name) and ROTATED.match(one[len(name) :])]
         found = [(status(path, True), path) for path in paths]
         times = [(one.st_mtime, path) for one, path in found if one and one.st_mtime >= self._since]
         return sorted(set(times) - self._done)

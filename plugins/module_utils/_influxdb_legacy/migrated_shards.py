@@ -56,9 +56,9 @@ class MigratedShards(object):
         self._log = RotatingLog(log_file, data_dir)
         self._log.update()
         self._shards = self._storage.old_shards()
-        self._folder = os.path.realpath(os.path.join(os_path(data_dir), "db", OLD))
-        self._aside = self._folder + ASIDE
-        self._left = [_sized(path) for path in _folders(self._aside)]
+        self._directory = os.path.realpath(os.path.join(os_path(data_dir), "db", OLD))
+        self._aside = self._directory + ASIDE
+        self._left = [_sized(path) for path in _subdirectories(self._aside)]
         self._touched = False
 
     def look(self):
@@ -161,7 +161,7 @@ class MigratedShards(object):
         if unmarked:
             raise _failure(
                 "unmarked",
-                "{0} of {1} not migrated: {2}".format(len(unmarked), plural(len(self._shards), "shard"), _some(unmarked)),
+                "{0} of {1} not migrated: {2}".format(len(unmarked), plural(len(self._shards), "shard"), _path_list(unmarked)),
                 "a file MIGRATED with the line done. in each of them",
                 unmarked=unmarked,
             )
@@ -175,7 +175,7 @@ class MigratedShards(object):
         if wrong:
             raise _failure(
                 "not-migrated",
-                "{0} shows errors or no database for the marked {1}".format(self._log.path, _some(wrong)),
+                "{0} shows errors or no database for the marked {1}".format(self._log.path, _path_list(wrong)),
                 "a migration without errors, with a line Done migrating for each database",
             )
 
@@ -194,16 +194,16 @@ class MigratedShards(object):
     def _refuse_links_and_mounts(self):
         # type: () -> None
         """A rename cannot cross file systems, and would move a symlink without its target."""
-        paths = [self._folder] + [os_path(shard["path"]) for shard in self._shards]
+        paths = [self._directory] + [os_path(shard["path"]) for shard in self._shards]
         links = [path for path in paths + [self._aside] if os.path.islink(path)]
         mounts = [path for path in paths if os.path.ismount(path)]
         if links:
-            raise _failure("place", "These are links: {0}".format(_some(links)), "directories")
+            raise _failure("place", "These are links: {0}".format(_path_list(links)), "directories")
         if mounts:
-            raise _failure("place", "These are mount points: {0}".format(_some(mounts)), "directories on one file system")
+            raise _failure("place", "These are mount points: {0}".format(_path_list(mounts)), "directories on one file system")
 
 
-def _folders(directory):
+def _subdirectories(directory):
     # type: (str) -> List[str]
     """Return the subdirectories in descending order, without symlinks."""
     paths = [os.path.join(directory, name) for name in reversed(list_dir(directory))]
@@ -223,7 +223,7 @@ def _has_data(shard):
 def _files(directory):
     # type: (str) -> Iterator[Tuple[str, int]]
     """Return name and size of each file. A running server may remove files meanwhile."""
-    for where, _folders_in_it, names in os.walk(directory):
+    for where, _directories, names in os.walk(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
             if found:
@@ -235,6 +235,6 @@ def _failure(reason, found, expected, **facts):
     return FleetError(found, expected, REMEDIES[reason], reason=reason, **facts)
 
 
-def _some(names):
+def _path_list(names):
     # type: (List[str]) -> str
     return name_list([path_text(name) for name in names], SHOWN)

@@ -39,7 +39,7 @@ OPTIONS = dict(
     reconnect_timeout={"type": "int", "default": 300},
 )
 
-RELEASES = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
+VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
 SHOWN = 5
@@ -79,7 +79,7 @@ def go_duration(text):
     return to_native(found)
 
 
-def too_late(limit, done, total):
+def timeout_error(limit, done, total):
     # type: (float, int, int) -> FleetError
     """Return the error for a migration that exceeds limit seconds."""
     found = "Timed out after {0:.0f} s with {1} of {2} migrated".format(limit, done, plural(total, "shard"))
@@ -119,7 +119,7 @@ class Migration(object):
 
     def _ensure(self, limit, check_mode):
         # type: (float, bool) -> Dict[str, Any]
-        self._refuse_release()
+        self._refuse_version()
         self._refuse_raft()
         self._log.update()
         due = bool(self._unmarked())
@@ -148,10 +148,10 @@ class Migration(object):
         # type: (float) -> None
         """Wait until all shards are marked and the server is idle."""
         deadline = self._clock() + limit
-        while not self._is_over():
+        while not self._is_finished():
             left = deadline - self._clock()
             if left <= 0:
-                raise too_late(limit, len(self._marked()), len(self._marks))
+                raise timeout_error(limit, len(self._marked()), len(self._marks))
             self._sleep(min(self._interval, left))
 
     def progress(self):
@@ -172,7 +172,7 @@ class Migration(object):
 
     # Progress
 
-    def _is_over(self):
+    def _is_finished(self):
         # type: () -> bool
         """Read the log first, so that every shard that it shows as finished already has its marker."""
         self._client.version()
@@ -212,10 +212,10 @@ class Migration(object):
 
     # Refusals
 
-    def _refuse_release(self):
+    def _refuse_version(self):
         # type: () -> None
         version = self._client.version()
-        if version not in RELEASES:
+        if version not in VERSIONS:
             raise FleetError(
                 "The server is InfluxDB {0}, which does not migrate".format(version),
                 "0.8.0 to 0.8.3; 0.8.4 removed the migration",
@@ -243,7 +243,7 @@ class Migration(object):
     def _refuse_log(self):
         # type: () -> None
         """Require a log before the start, because the verification needs it."""
-        if not self._log.tells:
+        if not self._log.is_usable:
             found = "{0} has no line of level INFO" if self._log.exists else "There is no log {0}"
             raise _failure("log-missing", found.format(self._log.path), "the server's log, the only record of migration errors")
 

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, parse_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import (
     SECOND,
     space_of_series,
@@ -30,17 +30,17 @@ def add_expiry(client, buckets):
 
     Only a baseline gets it. Data that 0.7 kept forever and a new shard space removes is a loss.
     """
-    spaces = container_to_text(ordered(client.spaces())) if release(client.version()) >= HAS_SPACES else []
+    spaces = container_to_text(ordered(client.spaces())) if parse_version(client.version()) >= HAS_SPACES else []
     finite = [space for space in spaces if space["retention_policy"] not in ("", "inf")]
     shards = container_to_text(shards_of(client.shards())) if finite else []
     for space in finite:
         database, kept = space["database"], int(duration(space["retention_policy"], "retention_policy"))
-        homes = space_of_series(client, database, [one for one in spaces if one["database"] == database])
+        series_spaces = space_of_series(client, database, [one for one in spaces if one["database"] == database])
         mine = [shard for shard in shards if (shard["database"], shard["space"]) == (database, space["name"])]
         for bucket in (one for one in buckets if one["database"] == database):
             ends = [shard["end"] * SECOND + kept for shard in mine if _overlap(shard, bucket)]
             for series in bucket["counts"]:
-                if ends and homes.get(series) == space["name"]:
+                if ends and series_spaces.get(series) == space["name"]:
                     bucket.setdefault("expiry", {})[series] = [min(ends), max(ends)]
 
 

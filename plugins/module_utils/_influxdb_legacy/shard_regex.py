@@ -161,7 +161,7 @@ def _covers(one, two):
     """Return whether the first matches everything that the second does; None if unknown."""
     if (one.start and not two.start) or (one.end and not two.end):
         return False
-    if any(_fits(one, two, place, _within) for place in _places(one, len(two.sets))):
+    if any(_fits(one, two, place, _within) for place in _offsets(one, len(two.sets))):
         return True
     # An unanchored expression might still match every name, at different offsets.
     is_plain = all(two.sets) and all(len(points) == 1 for points in two.sets) and all(one.sets)
@@ -173,13 +173,13 @@ def _intersect(one, two):
     """Return whether some name matches both."""
     for bound, other in ((one, two), (two, one)):
         if bound.start and bound.end:
-            return any(_fits(other, bound, place, _share) for place in _places(other, len(bound.sets)))
+            return any(_fits(other, bound, place, _share) for place in _offsets(other, len(bound.sets)))
     starts = zip(one.sets, two.sets) if one.start and two.start else ()
     ends = zip(reversed(one.sets), reversed(two.sets)) if one.end and two.end else ()
     return all(_share(points, other) for pairs in (starts, ends) for points, other in pairs)
 
 
-def _places(inner, length):
+def _offsets(inner, length):
     # type: (Shape, int) -> List[int]
     """Return the offsets that a shape's anchors allow in a sequence of this length."""
     last = length - len(inner.sets)

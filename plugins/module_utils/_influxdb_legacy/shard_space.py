@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
     CHANGES_SPACES,
     HAS_SPACES,
-    release,
+    parse_version,
     require_legacy,
     segment,
 )
@@ -100,13 +100,13 @@ def to_server(space):
     return {server: space[name] for name, server in NAMES}
 
 
-def meaning(space):
+def normalized(space):
     # type: (Dict[str, Any]) -> Tuple[Any, ...]
     """Normalize a space for comparison: 7d equals 168h, and cpu equals /cpu/."""
     return (
         parts_of(space["regex"]),
-        _understood(retention, space["retention_policy"]),
-        _understood(shard_duration, space["shard_duration"]),
+        _parsed_or_text(retention, space["retention_policy"]),
+        _parsed_or_text(shard_duration, space["shard_duration"]),
         space["replication_factor"],
         space["split"],
     )
@@ -115,10 +115,10 @@ def meaning(space):
 def same_length(spaces):
     # type: (List[Dict[str, Any]]) -> bool
     """Return whether the spaces have one shard duration. If not, queries across them miss shards."""
-    return len({_understood(shard_duration, space["shard_duration"]) for space in spaces}) < 2
+    return len({_parsed_or_text(shard_duration, space["shard_duration"]) for space in spaces}) < 2
 
 
-def _understood(function, text):
+def _parsed_or_text(function, text):
     # type: (Callable[[str], Optional[Fraction]], str) -> Any
     """Parse a value, or return its text if the server stores one that is rejected here."""
     try:
@@ -172,13 +172,13 @@ class ShardSpace(object):
         # type: (str, Optional[Dict[str, Any]], Dict[str, Any]) -> Dict[str, Any]
         """Return the requested space, or the existing one if it is equivalent."""
         wanted = dict(before or dict(DEFAULTS, regex=""), name=self._name, database=database, **values)
-        return before if before and meaning(before) == meaning(wanted) else wanted
+        return before if before and normalized(before) == normalized(wanted) else wanted
 
     def _find(self):
         # type: () -> Dict[str, Dict[str, Any]]
         """Return the existing spaces by database."""
-        there = [from_server(one) for one in self._client.spaces() if one["name"] == self._name]
-        return {space["database"]: space for space in there if space["database"] in self._databases}
+        present = [from_server(one) for one in self._client.spaces() if one["name"] == self._name]
+        return {space["database"]: space for space in present if space["database"] in self._databases}
 
     def _result(self, before, after):
         # type: (Dict[str, Dict[str, Any]], Dict[str, Dict[str, Any]]) -> Dict[str, Any]
@@ -194,10 +194,10 @@ class ShardSpace(object):
         """Read the spaces back after a change."""
         found = self._find()
         for database in self._databases:
-            there, expected = found.get(database), wanted.get(database)
-            if (there and meaning(there)) != (expected and meaning(expected)):
+            present, expected = found.get(database), wanted.get(database)
+            if (present and normalized(present)) != (expected and normalized(expected)):
                 raise FleetError(
-                    "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(there)),
+                    "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(present)),
                     _shown(expected),
                     "check the server's log, and whether another client changes its shard spaces",
                     reason="no-effect",
@@ -213,9 +213,9 @@ class ShardSpace(object):
     def _refuse(self, spaces):
         # type: (List[Dict[str, Any]]) -> None
         """Reject values that the server would misread or reject with an unclear error."""
-        there = self._client.databases()
+        present = self._client.databases()
         for space in spaces:
-            _refuse_unknown(there, space["database"])
+            _refuse_unknown(present, space["database"])
             check_regex(space["regex"])
             retention(space["retention_policy"])
             shard_duration(space["shard_duration"])
@@ -242,7 +242,7 @@ class ShardSpace(object):
 
     def _refuse_change(self):
         # type: () -> None
-        if release(self._version) < CHANGES_SPACES:
+        if parse_version(self._version) < CHANGES_SPACES:
             raise FleetError(
                 "InfluxDB {0} cannot change the shard space {1}".format(self._version, to_native(self._name)),
                 "0.8.2 or 0.8.3",
@@ -309,13 +309,13 @@ def findings(spaces, databases, data_age):
     result = []  # type: List[Dict[str, Any]]
     for database in databases:
         mine = [space for space in spaces if to_native(space["database"]) == database]
-        found = [one for place, space in enumerate(mine) for one in _reach(mine[:place], space) + _expiry(space, age)]
+        found = [one for place, space in enumerate(mine) for one in _shadowing(mine[:place], space) + _expiry(space, age)]
         unreached = [one["space"] for one in found if one["kind"] == "unreachable"]
         result += found + _catch_all(database, mine) + _lengths([space for space in mine if space["name"] not in unreached])
     return result
 
 
-def _reach(earlier, space):
+def _shadowing(earlier, space):
     # type: (List[Dict[str, Any]], Dict[str, Any]) -> List[Dict[str, Any]]
     """Report the earlier spaces that shadow this one, up to the first that shadows it completely."""
     result = []
@@ -331,13 +331,13 @@ def _reach(earlier, space):
                     "no series ever goes to {0}: {1} comes first and matches all that it matches. Create the less specific space first",
                 )
             ]
-        if found in WORDS:
-            kind, severity, words = WORDS[found]
+        if found in OVERLAP_FINDINGS:
+            kind, severity, words = OVERLAP_FINDINGS[found]
             result.append(_finding(kind, severity, space, other, words))
     return result
 
 
-WORDS = {
+OVERLAP_FINDINGS = {
     "within": ("overlap", "info", "series that match {1} go there instead of to {0}, because {1} comes first"),
     "overlaps": ("overlap", "warning", "a series that both match goes to {1}, which comes before {0}"),
     "unknown": ("unknown", "info", "it is unknown whether {1} takes series from {0}, which comes after it"),
@@ -358,7 +358,7 @@ def _finding(kind, severity, space, other, words):
 
 def _expiry(space, age):
     # type: (Dict[str, Any], Optional[Fraction]) -> List[Dict[str, Any]]
-    kept = _understood(retention, space["retention_policy"])
+    kept = _parsed_or_text(retention, space["retention_policy"])
     if age is None or not isinstance(kept, Fraction) or kept >= age:
         return []
     words = "{{0}} keeps data for {0}: older data is deleted minutes after its migration".format(space["retention_policy"])

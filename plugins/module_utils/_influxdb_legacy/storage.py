@@ -77,7 +77,7 @@ class Storage(object):
 
 def _shard(path):
     # type: (str) -> Dict[str, Any]
-    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": _folder_bytes(path)}
+    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": _directory_bytes(path)}
 
 
 def _is_marked(path):
@@ -90,11 +90,11 @@ def _engine(path):
     return to_native(_content(os.path.join(path, "type")) or b"leveldb", errors="surrogate_or_replace").strip()
 
 
-def _folder_bytes(directory):
+def _directory_bytes(directory):
     # type: (str) -> int
     """The size of all files. A running server removes files at any time."""
     total = 0
-    for where, _folders, names in os.walk(directory):
+    for where, _directories, names in os.walk(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
             total += found.st_size if found else 0

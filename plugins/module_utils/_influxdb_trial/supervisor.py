@@ -129,8 +129,8 @@ class Supervisor(object):
         found = read_json(self._workspace.status)
         problem = problem or found.get("problem", "")
         if not problem and "comparison" not in found:
-            last_words = "".join(read_text(self._workspace.log).splitlines()[1:][-1:])
-            problem = "The trial ended unexpectedly: {0}.".format(last_words or "its worker was killed")
+            last_line = "".join(read_text(self._workspace.log).splitlines()[1:][-1:])
+            problem = "The trial ended unexpectedly: {0}.".format(last_line or "its worker was killed")
         return dict(
             self._plan,
             problem=problem,

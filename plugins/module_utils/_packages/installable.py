@@ -34,13 +34,15 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     """Return everything node_install_info reports. package: name, version, arch, relations, files; replaced: paths of files."""
     if package.get("binary"):
         targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
-        return {"manager": "archive", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": fixed(targets, [], mounts)}
+        return {
+            "manager": "archive", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": unreplaceable(targets, [], mounts)
+        }
     manager = installed.package(package["name"], run)["manager"]
     asked = rpm_dependencies if manager == "rpm" else deb_dependencies
-    return dict(asked.obstacles(package, run), manager=manager, fixed=fixed(replaced, package["files"], mounts))
+    return dict(asked.obstacles(package, run), manager=manager, fixed=unreplaceable(replaced, package["files"], mounts))
 
 
-def fixed(replaced, files, mounts):
+def unreplaceable(replaced, files, mounts):
     # type: (List[str], List[str], str) -> List[Dict[str, str]]
     """Return the files that cannot be replaced by renaming another one over them, and directories that cannot be written to."""
     points = mount_points(mounts)
@@ -51,8 +53,8 @@ def fixed(replaced, files, mounts):
             found.append({"path": real, "why": "mounted"})
         elif _is_immutable(real):
             found.append({"path": real, "why": "immutable"})
-    folders = sorted({_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]})
-    for directory in folders:
+    directories = sorted({_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]})
+    for directory in directories:
         if os.statvfs(directory).f_flag & READ_ONLY:
             found.append({"path": directory, "why": "read-only"})
         elif _is_immutable(directory):

@@ -31,8 +31,8 @@ RPM_FORMAT = RPM_VERSION + "\\n%{ARCH}\\n"
 def architecture(run):
     # type: (Callable[[List[str]], Any]) -> str
     """Return the package manager's architecture name, or else the kernel's."""
-    answer = run(["dpkg", "--print-architecture"])
-    return answer.out.strip() if answer.rc == 0 else platform.machine()
+    result = run(["dpkg", "--print-architecture"])
+    return result.out.strip() if result.rc == 0 else platform.machine()
 
 
 def package(name, run, root=""):
@@ -59,11 +59,11 @@ def unprotected_conffiles(packages, state_dir, run, root=""):
 def dpkg_package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Optional[Dict[str, Any]]
     """Return dpkg's record of a package, or None without dpkg."""
-    answer = run(["dpkg-query", "-W", "-f", DPKG_FORMAT, name])
-    if answer.rc == 127:
+    result = run(["dpkg-query", "-W", "-f", DPKG_FORMAT, name])
+    if result.rc == 127:
         return None
-    status, version, arch, rest = (answer.out + "\n\n\n").split("\n", 3)
-    if answer.rc != 0 or status.split()[-1] in ("not-installed", "config-files"):
+    status, version, arch, rest = (result.out + "\n\n\n").split("\n", 3)
+    if result.rc != 0 or status.split()[-1] in ("not-installed", "config-files"):
         return _package("dpkg", name, status=status or None)
     return _package("dpkg", name, True, version, arch, status, dpkg_conffiles(rest, root))
 
@@ -78,12 +78,12 @@ def dpkg_conffiles(text, root=""):
 def rpm_package(name, run):
     # type: (str, Callable[[List[str]], Any]) -> Optional[Dict[str, Any]]
     """Return rpm's record of a package, or None without rpm."""
-    answer = run(["rpm", "-q", "--qf", RPM_FORMAT, name])
-    if answer.rc == 127:
+    result = run(["rpm", "-q", "--qf", RPM_FORMAT, name])
+    if result.rc == 127:
         return None
-    if answer.rc != 0:
+    if result.rc != 0:
         return _package("rpm", name)
-    version, arch = answer.out.splitlines()[:2]
+    version, arch = result.out.splitlines()[:2]
     listed = run(["rpm", "-q", "--configfiles", name]).out.splitlines()
     checked = run(["rpm", "-V", "--nodeps", "--noscripts", "--configfiles", name]).out
     return _package("rpm", name, True, version, arch, "installed", rpm_conffiles(listed, checked))

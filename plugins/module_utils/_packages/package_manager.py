@@ -50,7 +50,7 @@ class PackageManager(object):
         """Return whether the output says that another process holds the lock."""
         raise NotImplementedError
 
-    def _change(self, argv, what, things):
+    def _change(self, argv, what, objects):
         # type: (List[str], str, Iterable[str]) -> str
         """Run the package manager and return its output. Retries while its lock is held."""
         waited = 0.0
@@ -59,7 +59,7 @@ class PackageManager(object):
             self._sleep(LOCK_PAUSE)
             waited += LOCK_PAUSE
             code, text = self._install(argv)
-        named = " and ".join(things)
+        named = " and ".join(objects)
         if code is None:
             raise FleetError("{0} timed out on {1} and is still running".format(self.program, named))
         if code != 0:

@@ -21,7 +21,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def offered(wanted, packages):
+def describe_candidate(wanted, packages):
     # type: (staging.Wanted, Any) -> Dict[str, Any]
     """Return the metadata of a repository package in the format of fleet_package. Sizes are bytes.
 
@@ -30,7 +30,7 @@ def offered(wanted, packages):
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
         path, _digest = staging.Repository(packages).fetch(wanted, directory)
-        record = staging.prove(path, wanted, packages)
+        record = staging.verify(path, wanted, packages)
         return dict(
             packages.describe(path),
             source="repository",

@@ -42,7 +42,7 @@ Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
 TEMPORARY = ".package-"
 KEEPS_EDITS = "keeps_edits"
 """Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
-FOR_ALL = ("all", "noarch")
+ANY_ARCH = ("all", "noarch")
 """The architectures of portable packages."""
 
 
@@ -111,7 +111,7 @@ def existing(dest, wanted, formats=(Debs, Rpms)):
     # type: (str, Wanted, Any) -> Optional[Dict[str, Any]]
     """Return the record of the requested package if dest has it intact, else None."""
     for note in sorted(note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))):
-        record = _read_note(note)
+        record = _read_record(note)
         path = note[: -len(".json")]
         published = record and (wanted.sha256 in (None, record["sha256"]) or record["source"] == "rebuilt")
         if published and matches(record, wanted) and os.path.isfile(path) and digest_of(path) == record["sha256"]:
@@ -129,9 +129,9 @@ def take(source, wanted, dest, packages):
     directory = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
     try:
         brought, digest = source.fetch(wanted, directory)
-        record = dict(prove(brought, wanted._replace(sha256=digest), packages), source=source.result)
+        record = dict(verify(brought, wanted._replace(sha256=digest), packages), source=source.result)
         path = os.path.join(dest, packages.file_name(record))
-        _write_note(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True}))
+        _write_record(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True}))
         os.rename(brought, path)
         os.rename(os.path.join(directory, "note"), path + ".json")
     finally:
@@ -142,7 +142,7 @@ def take(source, wanted, dest, packages):
 # Verification
 
 
-def prove(path, wanted, packages):
+def verify(path, wanted, packages):
     # type: (str, Wanted, Any) -> Dict[str, Any]
     """Verify a package file and return sha256, size, name, version and arch. A matching digest saves reading the payload."""
     record = dict(packages.fields(path), sha256=digest_of(path), size=os.path.getsize(path))
@@ -171,11 +171,11 @@ def matches(record, wanted):
     return (
         record["name"] == wanted.name
         and wanted.version in (version, re.sub(r"^\d+:", "", version), _release.canonical(version), _release.number(version))
-        and record["arch"] in (wanted.arch,) + FOR_ALL
+        and record["arch"] in (wanted.arch,) + ANY_ARCH
     )
 
 
-def _read_note(path):
+def _read_record(path):
     # type: (str) -> Dict[str, Any]
     """Return the record beside a package, or {} if it is unreadable, as after a power failure."""
     try:
@@ -185,7 +185,7 @@ def _read_note(path):
         return {}
 
 
-def _write_note(path, record):
+def _write_record(path, record):
     # type: (str, Dict[str, Any]) -> None
     with io.open(path, "w", encoding="utf-8") as stream:
         stream.write(u"" + json.dumps(record, indent=1, sort_keys=True))
@@ -211,19 +211,19 @@ class File(object):
         if not self.path or not os.path.isfile(self.path):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
         require_digest(self.path, wanted.sha256)
-        record = prove(self.path, wanted, self.packages)
-        require_disk_space(dest, 0 if self._lies_in(dest) else record["size"])
+        record = verify(self.path, wanted, self.packages)
+        require_disk_space(dest, 0 if self._is_in(dest) else record["size"])
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
     def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
         copy = os.path.join(directory, "package" + self.packages.ending)
-        bring = os.link if self._lies_in(os.path.dirname(directory)) else shutil.copyfile
+        bring = os.link if self._is_in(os.path.dirname(directory)) else shutil.copyfile
         bring(os.path.realpath(str(self.path)), copy)
         require_digest(copy, wanted.sha256)
         return copy, wanted.sha256
 
-    def _lies_in(self, dest):
+    def _is_in(self, dest):
         # type: (str) -> bool
         """Return whether the file is already in dest, where it needs no more space."""
         return os.path.dirname(os.path.realpath(str(self.path))) == os.path.realpath(dest)

@@ -43,13 +43,13 @@ class Backup(object):
 
     def __init__(self, directory):
         # type: (str) -> None
-        self.folder = directory
+        self.directory = directory
         self._settled = None  # type: Optional[float]
         self._before = {}  # type: Dict[str, Any]
 
     def _path(self, *names):
         # type: (*str) -> str
-        return os.path.join(self.folder, *names)
+        return os.path.join(self.directory, *names)
 
     def before(self):
         # type: () -> Dict[str, Any]
@@ -64,9 +64,9 @@ class Backup(object):
         # type: () -> None
         """Rename the backup of an earlier attempt."""
         number = 1
-        while os.path.exists("{0}.{1}".format(self.folder, number)):
+        while os.path.exists("{0}.{1}".format(self.directory, number)):
             number += 1
-        os.rename(self.folder, "{0}.{1}".format(self.folder, number))
+        os.rename(self.directory, "{0}.{1}".format(self.directory, number))
         self._before = {}
 
     def take(self, dests, keep, facts):
@@ -74,14 +74,14 @@ class Backup(object):
         """Copy the service's files and those to be replaced, and record the facts and the paths to copy later."""
         tools.remove_entry(self._path("files"))
         make_dir(self._path("files"))
-        beside = [os.path.realpath(dest) + ending for dest in dests for ending in LEFT_BESIDE]
+        beside = [os.path.realpath(dest) + suffix for dest in dests for suffix in LEFT_BESIDE]
         service = [
             dict(self._take_file(entry["path"], os.path.join("files", "service-{0}".format(number))), stays=entry["stays"])
             for number, entry in enumerate(facts["service"])
         ]
         taken = [self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)]
         kept = [_to_keep(os.path.realpath(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
-        tools.sync_tree(self.folder)
+        tools.sync_tree(self.directory)
         noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=kept)
         write_json(self._path("before.json"), noted, durable=True)
 
@@ -114,7 +114,7 @@ class Backup(object):
                 self._check_file(entry)
         sealed = read_json(self._path("keep.json")).get("copies", [])
         for entry in sealed:
-            if tools.survey(self._path(entry["copy"])) != entry["survey"]:
+            if tools.tree_listing(self._path(entry["copy"])) != entry["survey"]:
                 raise self._damaged(entry["copy"])
 
     def _check_file(self, entry):
@@ -127,7 +127,7 @@ class Backup(object):
         # type: (str) -> FleetError
         return FleetError(
             "the backup {0} is missing or was changed since it was made".format(self._path(copy)),
-            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(self.folder),
+            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(self.directory),
         )
 
     def files_as_before(self):
@@ -144,7 +144,7 @@ class Backup(object):
     def restore_files(self):
         # type: () -> bool
         """Restore the replaced files; return whether any changed."""
-        return bool(self._put_back(self.before()["files"]))
+        return bool(self._restore(self.before()["files"]))
 
     def restore_permissions(self):
         # type: () -> None
@@ -157,14 +157,14 @@ class Backup(object):
     def tidy(self):
         # type: () -> bool
         """Remove new package manager leftovers such as .dpkg-dist, and restore earlier ones."""
-        return bool(self._put_back(self.before().get("beside", [])))
+        return bool(self._restore(self.before().get("beside", [])))
 
-    def restore_service_files(self, all_of_it):
+    def restore_service_files(self, include_packaged):
         # type: (bool) -> List[str]
         """Restore the operator's service files, or all of them; return those that changed."""
-        return self._put_back([entry for entry in self.before().get("service", []) if all_of_it or entry["stays"]])
+        return self._restore([entry for entry in self.before().get("service", []) if include_packaged or entry["stays"]])
 
-    def _put_back(self, entries):
+    def _restore(self, entries):
         # type: (List[Dict[str, Any]]) -> List[str]
         for entry in entries:
             tools.discard_new(entry["dest"])
@@ -230,7 +230,7 @@ class Backup(object):
         if not self.has_kept() or os.path.exists(self._path("keep.json")):
             return
         tools.sync_tree(self._path("keep"))
-        copies = [{"copy": entry["copy"], "survey": tools.survey(self._path(entry["copy"]))} for entry in self._kept()]
+        copies = [{"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._kept()]
         write_json(self._path("keep.json"), {"copies": copies}, durable=True)
 
     def _noted(self):
@@ -245,7 +245,7 @@ class Backup(object):
     def kept_differs(self):
         # type: () -> bool
         """Return whether a kept path differs from its copy."""
-        return any(tools.survey(entry["path"]) != tools.survey(self._path(entry["copy"])) for entry in self._kept())
+        return any(tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"])) for entry in self._kept())
 
     def kept_is_broken(self):
         # type: () -> bool
@@ -263,12 +263,12 @@ class Backup(object):
         """Return whether every rollback restores the copy. The current data is then renamed instead of copied."""
         return bool(self.before().get("put_back") == "always")
 
-    def put_kept_back(self):
+    def restore_kept(self):
         # type: () -> str
         """Set the current data aside and restore the copy; return the directory or suffix of the former."""
         marker = self._path("putting-back")
         if not os.path.exists(marker):
-            write_json(marker, {"aside": self._free_ending() if self.renames() else self._put_aside()}, durable=True)
+            write_json(marker, {"aside": self._unused_suffix() if self.renames() else self._put_aside()}, durable=True)
         aside = read_json(marker)["aside"]  # type: str
         for entry in self._kept():
             if self.renames():
@@ -278,7 +278,7 @@ class Backup(object):
         os.unlink(marker)
         return aside
 
-    def _free_ending(self):
+    def _unused_suffix(self):
         # type: () -> str
         number = 1
         while any(os.path.lexists(entry["path"] + ASIDE.format(number)) for entry in self._kept()):
@@ -303,7 +303,7 @@ class Backup(object):
     def mark_started(self):
         # type: () -> None
         """Record that the new version may have written files that the old one would misread."""
-        if os.path.isdir(self.folder):
+        if os.path.isdir(self.directory):
             write_json(self._path("started"), {"started": True}, durable=True)
 
     def started(self):
@@ -316,7 +316,7 @@ class Backup(object):
 
     def mark_served(self):
         # type: () -> None
-        if os.path.isdir(self.folder):
+        if os.path.isdir(self.directory):
             write_json(self._path("served"), {"served": True}, durable=True)
 
     def served(self):

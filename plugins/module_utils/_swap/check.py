@@ -33,7 +33,7 @@ def is_underway(record, request):
     return record.get("id") == request.id and record.get("outcome") not in ("swapped", "restored")
 
 
-def no_other_is_unfinished(record, request):
+def refuse_other_swap(record, request):
     # type: (Dict[str, Any], Request) -> None
     if record and record["id"] != request.id and not record["finished"]:
         raise FleetError(
@@ -44,17 +44,17 @@ def no_other_is_unfinished(record, request):
         )
 
 
-def validate(site, look, underway, staged):
+def validate(context, observed, underway, staged):
     # type: (Context, Observation, bool, bool) -> None
     """Raise FleetError if the request cannot succeed. staged is false in check mode, where no files are staged."""
-    if site.request.state == "restored":
-        _validate_rollback(site, look, staged)
+    if context.request.state == "restored":
+        _validate_rollback(context, observed, staged)
     else:
-        _validate_upgrade(site, look, underway, staged)
-    site.copies.check()
+        _validate_upgrade(context, observed, underway, staged)
+    context.copies.check()
 
 
-def _can_be_put_back(request):
+def _validate_put_back(request):
     # type: (Request) -> None
     if request.put_back != "always":
         return
@@ -69,75 +69,77 @@ def _can_be_put_back(request):
         )
 
 
-def _validate_upgrade(site, look, underway, staged):
+def _validate_upgrade(context, observed, underway, staged):
     # type: (Context, Observation, bool, bool) -> None
-    _validate_versions(site, look)
-    _can_be_put_back(site.request)
-    if site.request.serving and not underway:
-        _serves(site, look)
+    _validate_versions(context, observed)
+    _validate_put_back(context.request)
+    if context.request.serving and not underway:
+        _require_serving(context, observed)
     if staged:
-        verify_package(site, site.request.package)
-        verify_package(site, site.request.rollback_package)
-        for package in site.request.displaced:
-            verify_package(site, package)
-        _paths_exist(site)
-        _require_disk_space(site)
-        for change in site.data:
+        verify_package(context, context.request.package)
+        verify_package(context, context.request.rollback_package)
+        for package in context.request.displaced:
+            verify_package(context, package)
+        _paths_exist(context)
+        _require_disk_space(context)
+        for change in context.data:
             change.refuse()
 
 
-def _validate_versions(site, look):
+def _validate_versions(context, observed):
     # type: (Context, Observation) -> None
-    request, back = site.request, site.request.rollback_package
+    request, back = context.request, context.request.rollback_package
     if back and back.name != request.package.name:
         raise FleetError(
             "package is {0} and rollback_package is {1}".format(request.package.name, back.name), "the same package in two versions"
         )
-    if site.copies.before():
-        _validate_backup(site)
-    elif not look.installed.intact or not look.installed.version:
+    if context.copies.before():
+        _validate_backup(context)
+    elif not observed.installed.intact or not observed.installed.version:
         raise FleetError(
-            "the package {0} is not installed, or only in part (version {1})".format(site.package_name(), look.installed.version or "none"),
+            "the package {0} is not installed, or only in part (version {1})".format(
+                context.package_name(), observed.installed.version or "none"
+            ),
             "the old version, fully installed",
             "repair it with dpkg or apt-get",
         )
-    elif back and look.installed.version not in (back.version, request.package.version):
+    elif back and observed.installed.version not in (back.version, request.package.version):
         raise FleetError(
-            "{0} {1} is installed".format(back.name, look.installed.version),
+            "{0} {1} is installed".format(back.name, observed.installed.version),
             "{0} as rollback_package says, or {1}".format(back.version, request.package.version),
             "stage the package of the installed version as rollback_package",
         )
 
 
-def _validate_backup(site):
+def _validate_backup(context):
     # type: (Context) -> None
-    kept, back = site.copies.before()["package"]["version"], site.request.rollback_package
+    kept, back = context.copies.before()["package"]["version"], context.request.rollback_package
     if back and back.version != kept:
         raise FleetError(
-            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, site.copies.folder, kept),
+            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, context.copies.directory, kept),
             "version {0}".format(kept),
         )
 
 
-def _serves(site, look):
+def _require_serving(context, observed):
     # type: (Context, Observation) -> None
     """Require a healthy service, which also validates the probe's URL and certificate."""
-    if not look.state.running:
+    if not observed.state.running:
         raise FleetError(
-            "the service {0} is not running".format(site.node.service.name),
+            "the service {0} is not running".format(context.node.service.name),
             "the old version, serving",
             "start it, or find out why it is down",
         )
-    old = look.installed.version != site.request.package.version
-    if old and not site.node.old_probe.passes(look.old_answer):
+    old = observed.installed.version != context.request.package.version
+    if old and not context.node.old_probe.passes(observed.old_answer):
         raise FleetError(
-            "the old version is not ready at {0}: {1}".format(site.node.old_probe.url, describe(look.old_answer)),
-            "a 2xx response{0}".format(" of version " + site.node.old_probe.version if site.node.old_probe.version else ""),
+            "the old version is not ready at {0}: {1}".format(context.node.old_probe.url, describe(observed.old_answer)),
+            "a 2xx response{0}".format(" of version " + context.node.old_probe.version if context.node.old_probe.version else ""),
             "correct rollback_ready, or repair the node first",
         )
 
 
-def verify_package(site, package):
+def verify_package(context, package):
     # type: (Context, Optional[Package]) -> None
     """Check the digest, name and version of a staged package."""
     if package is None:
@@ -147,58 +149,60 @@ def verify_package(site, package):
     found = tools.digest_of(package.path)
     if package.sha256 and found != package.sha256.lower():
         raise FleetError("the SHA-256 of {0} is {1}".format(package.path, found), package.sha256.lower(), "stage the package again")
-    fields = site.node.packages.fields(package.path)
+    fields = context.node.packages.fields(package.path)
     if fields != Fields(package.name, package.version):
         raise FleetError(
             "{0} holds {1} {2}".format(package.path, fields.name, fields.version), "{0} {1}".format(package.name, package.version)
         )
 
 
-def _paths_exist(site):
+def _paths_exist(context):
     # type: (Context) -> None
-    for spec in site.request.files:
+    for spec in context.request.files:
         if not os.path.isfile(spec.src):
             raise FleetError("the file {0} for {1} does not exist".format(spec.src, spec.dest), remedy="stage it first")
-    for path in site.request.keep if not site.copies.has_kept() and site.request.put_back != "always" else []:
+    for path in context.request.keep if not context.copies.has_kept() and context.request.put_back != "always" else []:
         if not os.path.exists(path):
             raise FleetError("{0} cannot be backed up because it does not exist".format(path), "a file or directory of the old version")
 
 
-def _require_disk_space(site):
+def _require_disk_space(context):
     # type: (Context) -> None
     """Require disk space for the backup, and for the data that a rollback copies aside."""
-    times = 1 if site.request.put_back == "always" else 2
-    needed = SPARE + sum(times * tools.size_of(os.path.realpath(path)) for path in site.request.keep if os.path.exists(path))
-    directory = site.copies.folder
+    times = 1 if context.request.put_back == "always" else 2
+    needed = SPARE + sum(times * tools.size_of(os.path.realpath(path)) for path in context.request.keep if os.path.exists(path))
+    directory = context.copies.directory
     while not os.path.isdir(directory):
         directory = os.path.dirname(directory)
-    room = os.statvfs(directory)
-    free = room.f_bavail * room.f_frsize
+    disk = os.statvfs(directory)
+    free = disk.f_bavail * disk.f_frsize
     if free < needed:
         raise FleetError(
             "{0} has {1} MiB free".format(directory, free >> 20), "{0} MiB for the backup".format(needed >> 20), "free disk space"
         )
 
 
-def _validate_rollback(site, look, staged):
+def _validate_rollback(context, observed, staged):
     # type: (Context, Observation, bool) -> None
-    if not site.copies.before():
+    if not context.copies.before():
         raise FleetError(
-            "there is no backup of the old version in {0}".format(site.copies.folder),
-            "the backup that a swap with the id {0} makes before it changes anything".format(site.request.id),
+            "there is no backup of the old version in {0}".format(context.copies.directory),
+            "the backup that a swap with the id {0} makes before it changes anything".format(context.request.id),
         )
-    _validate_backup(site)
-    for change in site.data:
+    _validate_backup(context)
+    for change in context.data:
         change.refuse_undo()
-    for package in site.missing() if staged else []:
-        verify_package(site, package)
-    if look.installed == Installed(site.old_version(), True):
+    for package in context.missing() if staged else []:
+        verify_package(context, package)
+    if observed.installed == Installed(context.old_version(), True):
         return
-    if site.request.rollback_package is None:
+    if context.request.rollback_package is None:
         raise FleetError(
-            "{0} {1} is installed and no rollback_package was given".format(site.package_name(), look.installed.version or "(in part)"),
-            "the package of version {0}".format(site.old_version()),
+            "{0} {1} is installed and no rollback_package was given".format(
+                context.package_name(), observed.installed.version or "(in part)"
+            ),
+            "the package of version {0}".format(context.old_version()),
             "stage it and name it as rollback_package",
         )
     if staged:
-        verify_package(site, site.request.rollback_package)
+        verify_package(context, context.request.rollback_package)

@@ -126,13 +126,13 @@ def _restore_file(copy, location):
     """An empty copy means that the file was deleted. A missing copy must not prevent a rollback."""
     if not copy:
         tools.remove_file(location)
-    elif os.path.lexists(copy) and tools.survey(copy) != tools.survey(location):
+    elif os.path.lexists(copy) and tools.tree_listing(copy) != tools.tree_listing(location):
         tools.mirror_entry(copy, location)
 
 
 def _leftovers(location):
     # type: (str) -> List[str]
-    candidates = {base + ending for base in (location, os.path.realpath(location)) for ending in LEFT_BESIDE}
+    candidates = {base + suffix for base in (location, os.path.realpath(location)) for suffix in LEFT_BESIDE}
     return sorted(path for path in candidates if os.path.isfile(path))
 
 

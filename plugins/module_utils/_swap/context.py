@@ -50,7 +50,7 @@ WATCH_PAUSE = 0.4
 EXIT_LIMIT = 60.0
 """Seconds after the first response in which the service manager must report the service as started."""
 
-STAY = 1.0
+STABLE_SECONDS = 1.0
 """Seconds that the service must then keep running."""
 
 
@@ -63,7 +63,7 @@ class Context(object):
         self.node = node
         self.copies = copies
         self.service_state = ServiceState(request, node, copies)
-        self.conffiles = ConffileGuard(node.packages, copies.folder)
+        self.conffiles = ConffileGuard(node.packages, copies.directory)
         self.data = data
         self.hooks = hooks or Hooks()
         self.snapshots = snapshots
@@ -130,25 +130,25 @@ class Context(object):
         former = self.copies.former(spec.dest) if self.copies.before() else now
         return now == dict(wanted_properties(spec, former), sha256=tools.digest_of(spec.src))
 
-    def is_swapped(self, look, trusted):
+    def is_swapped(self, observed, trusted):
         # type: (Observation, bool) -> bool
         """Return whether the upgrade is complete. trusted: a finished swap recorded that."""
-        there = look.installed == Installed(self.request.package.version, True) and look.placed
-        serves = look.state.running and self.node.probe.passes(look.answer) and not self.has_unfinished_data()
-        return there and serves and (trusted or self.runs_new(look))
+        present = observed.installed == Installed(self.request.package.version, True) and observed.placed
+        serves = observed.state.running and self.node.probe.passes(observed.answer) and not self.has_unfinished_data()
+        return present and serves and (trusted or self.runs_new(observed))
 
-    def runs_new(self, look):
+    def runs_new(self, observed):
         # type: (Observation) -> bool
         """Return whether the process started from the binary on disk, after the last change to package and files."""
-        other = look.answer.version and not self.node.probe.passes(look.answer)
-        return not other and look.process is not None and not look.process.replaced and self._started_last(look)
+        other = observed.answer.version and not self.node.probe.passes(observed.answer)
+        return not other and observed.process is not None and not observed.process.replaced and self._started_last(observed)
 
-    def is_restored(self, look, trusted):
+    def is_restored(self, observed, trusted):
         # type: (Observation, bool) -> bool
-        there = look.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
-        serves = look.state.running and self.node.old_probe.passes(look.old_answer) and not self.copies.kept_is_broken()
+        present = observed.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
+        serves = observed.state.running and self.node.old_probe.passes(observed.old_answer) and not self.copies.kept_is_broken()
         complete = not self.missing() and not self.conffiles.is_pending()
-        return there and serves and complete and (trusted or self.is_untouched(look) or self._started_last(look))
+        return present and serves and complete and (trusted or self.is_untouched(observed) or self._started_last(observed))
 
     def has_unfinished_data(self):
         # type: () -> bool
@@ -156,23 +156,23 @@ class Context(object):
 
     def has_new_data(self):
         # type: () -> bool
-        return any(change.is_to_be_undone() for change in self.data)
+        return any(change.needs_undo() for change in self.data)
 
     def _is_as_new(self):
         # type: () -> bool
         """Return whether the data has changes that a rollback must undo."""
         return self.copies.started() or self.has_new_data()
 
-    def is_untouched(self, look):
+    def is_untouched(self, observed):
         # type: (Observation) -> bool
         """Return whether the process from before the swap still serves."""
         taken = self.copies.before().get("taken")
-        older = look.process is not None and (taken is None or look.process.started < taken)
-        return older and self.node.old_probe.passes(look.old_answer)
+        older = observed.process is not None and (taken is None or observed.process.started < taken)
+        return older and self.node.old_probe.passes(observed.old_answer)
 
-    def _started_last(self, look):
+    def _started_last(self, observed):
         # type: (Observation) -> bool
-        return look.process is not None and look.process.started + CLOCK_SLACK >= self._changed_at()
+        return observed.process is not None and observed.process.started + CLOCK_SLACK >= self._changed_at()
 
     def _changed_at(self):
         # type: () -> float
@@ -262,7 +262,7 @@ class Starting(object):
         if self._job is not None:
             self._node.finish(self._job, EXIT_LIMIT)
         first = self._node.service.state()
-        self._node.sleep(STAY)
+        self._node.sleep(STABLE_SECONDS)
         last = self._node.service.state()
         reason = "the service manager still reports it as starting" if last.starting else failure([first, last])
         if reason or first.pid != last.pid:

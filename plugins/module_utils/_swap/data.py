@@ -40,7 +40,7 @@ class DataChange(object):
         """Return whether the change began and is not known to be complete."""
         return False
 
-    def is_to_be_undone(self):
+    def needs_undo(self):
         # type: () -> bool
         """Return whether a rollback has anything to undo."""
         return False

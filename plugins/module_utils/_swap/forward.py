@@ -44,28 +44,28 @@ STOPPED_ORDER = ("fresh", "keep_files", "snapshot", "copy_ahead", "stop", "copy_
 
 
 class Forward(object):
-    """Runs the remaining upgrade steps. look is the node's state at the start."""
+    """Runs the remaining upgrade steps. observed is the node's state at the start."""
 
-    def __init__(self, site, journal, look):
+    def __init__(self, context, journal, observed):
         # type: (Context, Journal, Observation) -> None
-        self.site = site
+        self.context = context
         self.journal = journal
-        self.look = look
-        self.request = site.request
-        self.node = site.node
-        self.copies = site.copies
-        self.install_due = look.installed != Installed(self.request.package.version, True)
-        serves_new = look.state.running and site.runs_new(look) and not site.has_unfinished_data()
-        self.restart_due = self.install_due or not look.placed or not serves_new
+        self.observed = observed
+        self.request = context.request
+        self.node = context.node
+        self.copies = context.copies
+        self.install_due = observed.installed != Installed(self.request.package.version, True)
+        serves_new = observed.state.running and context.runs_new(observed) and not context.has_unfinished_data()
+        self.restart_due = self.install_due or not observed.placed or not serves_new
         self.starting = None  # type: Optional[Starting]
 
     def run(self):
         # type: () -> None
         for name in STOPPED_ORDER if self.request.stop_first and self.restart_due else SERVING_ORDER:
             if name == "data":
-                for change in self.site.data:
+                for change in self.context.data:
                     self.journal.step(change.step, functools.partial(self.data, change))
-            elif {"fresh": self.site.data, "snapshot": self.site.snapshots is not NO_SNAPSHOTS}.get(name, True):
+            elif {"fresh": self.context.data, "snapshot": self.context.snapshots is not NO_SNAPSHOTS}.get(name, True):
                 self.journal.step(name, getattr(self, name))
 
     def fresh(self):
@@ -76,7 +76,7 @@ class Forward(object):
 
     def _refuse_stale(self):
         # type: () -> None
-        for change in self.site.data:
+        for change in self.context.data:
             change.refuse_stale()
 
     def keep_files(self):
@@ -88,51 +88,51 @@ class Forward(object):
         if self.journal.record["resumed"]:
             self.copies.tidy()
         if self.install_due:  # an interrupted rollback may have reinstalled the old package
-            self.site.conffiles.finish(self.site.package_names(), rollback=True)
+            self.context.conffiles.finish(self.context.package_names(), rollback=True)
         if self.copies.before() and self._copies_are_outdated():
             if self.copies.started():
-                self.site.service_state.restore(back=True)
+                self.context.service_state.restore(back=True)
             self.copies.retire()
         if self.copies.before():
             return False
-        version = self.look.installed.version if self.install_due else self.site.old_version() or self.look.installed.version
-        package = {"name": self.site.package_name(), "version": version}
+        version = self.observed.installed.version if self.install_due else self.context.old_version() or self.observed.installed.version
+        package = {"name": self.context.package_name(), "version": version}
         facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
-        facts.update(self.site.service_state.facts(package["name"]))
-        self.site.conffiles.save(self.site.package_names())
+        facts.update(self.context.service_state.facts(package["name"]))
+        self.context.conffiles.save(self.context.package_names())
         self.copies.take([spec.dest for spec in self.request.files], self.request.keep, facts)
         return True
 
     def _copies_are_outdated(self):
         # type: () -> bool
-        if self.copies.is_partly_restored() or self.site.has_new_data():  # an interrupted rollback still needs them
+        if self.copies.is_partly_restored() or self.context.has_new_data():  # an interrupted rollback still needs them
             return False
         old = self.copies.before()["package"]["version"]
-        at_start = self.look.installed == Installed(old, True)
+        at_start = self.observed.installed == Installed(old, True)
         if not self.journal.record["resumed"]:
             return at_start
-        lived_on = self.copies.has_kept() or self.copies.served() or not self.copies.files_as_before()
-        return at_start and lived_on and old != self.request.package.version
+        ran_since = self.copies.has_kept() or self.copies.served() or not self.copies.files_as_before()
+        return at_start and ran_since and old != self.request.package.version
 
     def snapshot(self):
         # type: () -> Optional[bool]
         """Comes before the installation, because some package scripts stop the service."""
-        return self.restart_due and self.site.prepare_snapshot()
+        return self.restart_due and self.context.prepare_snapshot()
 
     def install(self):
         # type: () -> Optional[bool]
         if not self.install_due:
             return False
-        self.site.conffiles.begin(self.site.package_names())
-        self.site.hooks.configure_service(self.journal.note)
-        self.node.packages.remove([one.name for one in self.site.displaced()])
+        self.context.conffiles.begin(self.context.package_names())
+        self.context.hooks.configure_service(self.journal.note)
+        self.node.packages.remove([one.name for one in self.context.displaced()])
         if self.request.stop_first:
             self._install_held()
         else:
-            with watch_downtime(self.node, self.look.process, self.journal):
-                self.site.install([self.request.package.path])
-        if self.look.process is not None and not self.request.stop_first and not self.node.processes.alive(self.look.process):
+            with watch_downtime(self.node, self.observed.process, self.journal):
+                self.context.install([self.request.package.path])
+        if self.observed.process is not None and not self.request.stop_first and not self.node.processes.alive(self.observed.process):
             self.journal.went_down()
             self.journal.note("the package's own scripts, or a crash, ended the old process during the installation")
         return True
@@ -146,15 +146,15 @@ class Forward(object):
         finally:
             self.node.service.release()
         if self.node.service.state().running:
-            self.site.stop()
+            self.context.stop()
             self.journal.note("the package's own scripts had started the service; it was stopped again")
 
     def place_files(self):
         # type: () -> Optional[bool]
         """Remove the package manager's leftovers, whose content the merged files already include, and place the files."""
-        self.site.conffiles.finish(self.site.package_names(), rollback=False)
+        self.context.conffiles.finish(self.context.package_names(), rollback=False)
         tidied = self.copies.tidy()
-        due = [spec for spec in self.request.files if not self.site.is_placed(spec)]
+        due = [spec for spec in self.request.files if not self.context.is_placed(spec)]
         for spec in due:
             self.copies.save_unknown(spec.dest)
             wanted = wanted_properties(spec, self.copies.former(spec.dest))
@@ -165,10 +165,10 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.restart_due:
             return False
-        changed = self.site.service_state.restore(back=False)
+        changed = self.context.service_state.restore(back=False)
         if changed:
             self.journal.note("the package replaced or changed {0}; they were restored".format(", ".join(changed)))
-        return self.site.hooks.configure_service(self.journal.note) or bool(changed)
+        return self.context.hooks.configure_service(self.journal.note) or bool(changed)
 
     def reload(self):
         # type: () -> Optional[bool]
@@ -186,15 +186,15 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.restart_due:
             return False
-        self.site.prepare_snapshot()
+        self.context.prepare_snapshot()
         self.journal.went_down()
-        self.site.stop()
+        self.context.stop()
         return True
 
     def copy_ahead(self):
         # type: () -> Optional[bool]
         """Whole databases may have to be copied, and most of their files never change."""
-        if not self.restart_due or not self.request.keep or self.copies.has_kept() or not self.look.state.running:
+        if not self.restart_due or not self.request.keep or self.copies.has_kept() or not self.observed.state.running:
             return False
         self.copies.copy_ahead(self.node.now())
         return True
@@ -203,7 +203,7 @@ class Forward(object):
         # type: () -> Optional[bool]
         """Copy the kept paths, or finish restoring them after an interrupted rollback."""
         if self.restart_due and self.copies.kept_is_broken():
-            self.copies.put_kept_back()
+            self.copies.restore_kept()
             return True
         if not self.restart_due or not self.request.keep or self.copies.has_kept():
             return False
@@ -222,7 +222,7 @@ class Forward(object):
         # type: () -> Optional[bool]
         if not self.restart_due:
             return False
-        self.starting = self.site.start()
+        self.starting = self.context.start()
         return True
 
     def ready(self):
@@ -248,22 +248,22 @@ class Forward(object):
 class Swap(object):
     """Runs a swap in the requested direction and records its outcome."""
 
-    def __init__(self, site, journal, look):
+    def __init__(self, context, journal, observed):
         # type: (Context, Journal, Observation) -> None
-        self.site = site
+        self.context = context
         self.journal = journal
-        self.look = look
+        self.observed = observed
 
     def run(self):
         # type: () -> None
-        if self.site.request.state == "restored":
-            self._back("", self.look, False)
+        if self.context.request.state == "restored":
+            self._roll_back("", self.observed, False)
         else:
             self._forward()
 
     def _forward(self):
         # type: () -> None
-        forward = Forward(self.site, self.journal, self.look)
+        forward = Forward(self.context, self.journal, self.observed)
         try:
             forward.run()
         except Exception as error:  # no error may leave the node half upgraded
@@ -274,19 +274,19 @@ class Swap(object):
     def _failed(self, error, forward):
         # type: (Exception, Forward) -> None
         reason = self._reason(error)
-        if self.site.request.rollback == "manual":
-            self._end("failed", "{0}. {1}".format(reason, describe_state(self.site)))
+        if self.context.request.rollback == "manual":
+            self._end("failed", "{0}. {1}".format(reason, describe_state(self.context)))
             return
-        self._back(reason, None, forward.starting is not None)
+        self._roll_back(reason, None, forward.starting is not None)
 
-    def _back(self, reason, look, watched):
+    def _roll_back(self, reason, observed, watched):
         # type: (str, Optional[Observation], bool) -> None
         try:
-            Rollback(self.site, self.journal, look or self.site.look(), watched).run()
+            Rollback(self.context, self.journal, observed or self.context.look(), watched).run()
         except Exception as error:
             second = self._reason(error)
-            told = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
-            self._end("failed", "{0}. {1}".format(told, describe_state(self.site)))
+            reported = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
+            self._end("failed", "{0}. {1}".format(reported, describe_state(self.context)))
         else:
             self._end("restored", reason)
 
@@ -304,7 +304,7 @@ class Swap(object):
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
-        self.journal.attempt(self.site.snapshots.seal)
-        self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.site.copies.served()
-        self.journal.record["kept"] = {"dir": self.site.copies.folder, "files": self.site.copies.listing()}
+        self.journal.attempt(self.context.snapshots.seal)
+        self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.context.copies.served()
+        self.journal.record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
         self.journal.finish(outcome, error + "." if error and not error.endswith(".") else error)

@@ -15,7 +15,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LOOKING = ("look", "verify", "fresh")
+READ_ONLY_STEPS = ("look", "verify", "fresh")
 """Steps that change nothing."""
 
 RESULT = (
@@ -64,7 +64,7 @@ class Journal(object):
             raise
         finally:
             entry["seconds"] = round(self._clock() - begun, 4)
-        self.record["changed"] = self.record["changed"] or (entry["status"] == "ok" and name not in LOOKING)
+        self.record["changed"] = self.record["changed"] or (entry["status"] == "ok" and name not in READ_ONLY_STEPS)
 
     def save(self):
         # type: () -> None

@@ -33,21 +33,21 @@ SERVING_ORDER = ("files", "install", "service", "reload", "stop", "data", "keep"
 class Rollback(object):
     """Runs the rollback. A healthy new version keeps serving until the old package is installed.
 
-    look is the node's state at the start. watched means that this process started the new version and saw it fail. Otherwise it may have
+    observed is the node's initial state. watched means that this process started the new version and saw it fail. Otherwise it may have
     acknowledged writes, so the old version is first tried on the current data.
     """
 
-    def __init__(self, site, journal, look, watched):
+    def __init__(self, context, journal, observed, watched):
         # type: (Context, Journal, Observation, bool) -> None
-        self.site = site
+        self.context = context
         self.journal = journal
-        self.request = site.request
-        self.node = site.node
-        self.copies = site.copies
-        self.untouched = site.is_untouched(look)
-        self.old = site.old_version() or look.installed.version
-        self.install_due = look.installed != Installed(self.old, True)
-        self.serves_now = look.state.running and not self.untouched and site.node.probe.passes(look.answer)
+        self.request = context.request
+        self.node = context.node
+        self.copies = context.copies
+        self.untouched = context.is_untouched(observed)
+        self.old = context.old_version() or observed.installed.version
+        self.install_due = observed.installed != Installed(self.old, True)
+        self.serves_now = observed.state.running and not self.untouched and context.node.probe.passes(observed.answer)
         if self.serves_now:
             journal.attempt(self.copies.mark_served)
         self.never_served = watched and not self.serves_now and not self.copies.served()
@@ -59,12 +59,12 @@ class Rollback(object):
         self.journal.attempt(self.copies.seal_kept)
         if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
             self.journal.attempt(self.copies.mark_started)
-        self.site.snapshots.begin_rollback(self.journal.note)
+        self.context.snapshots.begin_rollback(self.journal.note)
         if self.serves_now:
-            self.site.prepare_snapshot()
+            self.context.prepare_snapshot()
         for name in SERVING_ORDER if self.serves_now and not self.request.stop_first else STOPPED_ORDER:
             if name == "data":
-                for change in self.site.data:
+                for change in self.context.data:
                     self.journal.step("undo_" + change.step, functools.partial(self.data, change))
             else:
                 self.journal.step("undo_" + name, getattr(self, name))
@@ -72,7 +72,7 @@ class Rollback(object):
             self.journal.step("undo_ready", self.ready)
         except FleetError as error:
             if self.untouched:
-                self._start_after_all()
+                self._start_if_exited()
             elif self._copy_may_help():
                 self._second_try(str(error))
             else:
@@ -83,16 +83,16 @@ class Rollback(object):
         # type: () -> None
         if self.install_due and not self.request.rollback_package:
             raise FleetError(
-                "the package of the old version ({0} {1}) is needed (rollback_package)".format(self.site.package_name(), self.old),
+                "the package of the old version ({0} {1}) is needed (rollback_package)".format(self.context.package_name(), self.old),
             )
 
     def stop(self):
         # type: () -> Optional[bool]
         if self.untouched:
             return False
-        self.site.prepare_snapshot()
+        self.context.prepare_snapshot()
         self.journal.went_down()
-        self.site.stop()
+        self.context.stop()
         return True
 
     def files(self):
@@ -106,10 +106,10 @@ class Rollback(object):
     def keep(self):
         # type: () -> Optional[bool]
         never_served = self.never_served and self.copies.kept_differs()
-        unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.site.data)
+        unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.context.data)
         if self.untouched or not (self.copies.kept_is_broken() or never_served or unreadable):
             return False
-        self._put_kept_back()
+        self._restore_kept()
         return True
 
     def _must_restore_data(self):
@@ -117,35 +117,35 @@ class Rollback(object):
         """Return whether the backup must be restored. That happens before the old package is installed."""
         return self.copies.renames() and self.install_due and self.copies.kept_differs()
 
-    def _put_kept_back(self):
+    def _restore_kept(self):
         # type: () -> None
-        aside = self.copies.put_kept_back()
+        aside = self.copies.restore_kept()
         self.journal.note("what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside))
 
     def install(self):
         # type: () -> Optional[bool]
         paths = [self.request.rollback_package.path] if self.install_due else []
-        paths += [one.path for one in self.site.missing()]
+        paths += [one.path for one in self.context.missing()]
         if paths:
-            self._guard_conffiles(self.site.conffiles.begin)
-            with watch_downtime(self.node, self.site.process(self.node.service.state()), self.journal):
-                self.site.install(paths)
+            self._guard_conffiles(self.context.conffiles.begin)
+            with watch_downtime(self.node, self.context.process(self.node.service.state()), self.journal):
+                self.context.install(paths)
             self.journal.attempt(self.copies.restore_permissions)
-        self._guard_conffiles(functools.partial(self.site.conffiles.finish, rollback=True))
+        self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
 
     def _guard_conffiles(self, action):
         # type: (Callable[[List[str]], None]) -> None
         """A full disk or a locked package database must not keep the old version from starting."""
         try:
-            action(self.site.package_names())
+            action(self.context.package_names())
         except (FleetError, EnvironmentError) as error:
             self.journal.note("could not restore which configuration files are edited; check them before an update: {0}".format(error))
 
     def service(self):
         # type: () -> Optional[bool]
-        changed = self.site.service_state.restore(back=True)
-        return self.site.hooks.restore_service(restarts=not self.untouched) or bool(changed)
+        changed = self.context.service_state.restore(back=True)
+        return self.context.hooks.restore_service(restarts=not self.untouched) or bool(changed)
 
     def reload(self):
         # type: () -> Optional[bool]
@@ -158,19 +158,19 @@ class Rollback(object):
     def left(self):
         # type: () -> Optional[bool]
         """Move aside what the new version added to the data, however briefly it ran."""
-        if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.site.data):
+        if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.context.data):
             return False
-        moved = self.site.set_aside()
+        moved = self.context.set_aside()
         if moved:
             more = " and {0} more".format(len(moved) - 5) if len(moved) > 5 else ""
             self.journal.note("what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more))
-        return self.site.hooks.downgrade_data(self.journal.note) or bool(moved)
+        return self.context.hooks.downgrade_data(self.journal.note) or bool(moved)
 
     def start(self):
         # type: () -> Optional[bool]
         if self.untouched:
             return False
-        self.starting = self.site.start()
+        self.starting = self.context.start()
         return True
 
     def ready(self):
@@ -188,7 +188,7 @@ class Rollback(object):
         if drop_in:
             self.journal.note("the start was slow: {0} raises the unit's start timeout".format(drop_in))
 
-    def _start_after_all(self):
+    def _start_if_exited(self):
         # type: () -> None
         """Start the service if the old process has exited, for example by a killed run's stop command."""
         self.untouched = False
@@ -203,18 +203,20 @@ class Rollback(object):
         # type: (str) -> None
         """Restore the backup, because the old version does not start on the current data."""
         self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
-        for name in ("stop", "put_kept_back", "reload", "start", "ready"):
-            self.journal.step("undo_" + name.replace("put_kept_back", "keep"), getattr(self, name, self._put_kept_back))
+        for name in ("stop", "restore_kept", "reload", "start", "ready"):
+            self.journal.step("undo_" + name.replace("restore_kept", "keep"), getattr(self, name, self._restore_kept))
 
 
-def describe_state(site):
+def describe_state(context):
     # type: (Context) -> str
     """Describe the node's state, the backup's location and the next step, for an error message."""
-    installed = site.installed()
+    installed = context.installed()
     parts = [
-        "{0} {1}{2} is installed".format(site.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"),
-        "the service {0} is {1}running".format(site.node.service.name, "" if site.node.service.state().running else "not "),
-        "the files are {0}as before".format("" if site.copies.files_as_before() else "not "),
-        "the backup is in {0}".format(site.copies.folder),
+        "{0} {1}{2} is installed".format(
+            context.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"
+        ),
+        "the service {0} is {1}running".format(context.node.service.name, "" if context.node.service.state().running else "not "),
+        "the files are {0}as before".format("" if context.copies.files_as_before() else "not "),
+        "the backup is in {0}".format(context.copies.directory),
     ]
     return "Now {0}. What to do: remove the cause, then call again with state=swapped or state=restored".format(", ".join(parts))

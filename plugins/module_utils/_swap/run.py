@@ -46,21 +46,21 @@ class Call(object):
         self.node = node
         self.store = store
         self.spawn = spawn
-        self.site = Context(request, node, Backup(store.kept), data, snapshots, hooks)
+        self.context = Context(request, node, Backup(store.kept), data, snapshots, hooks)
 
     def predict(self):
         # type: () -> Dict[str, Any]
         """Return the check mode result."""
         record = self.store.read()
-        look = self.site.look()
-        check.validate(self.site, look, check.is_underway(record, self.request), staged=False)
-        done = self._is_done(look, record)
+        observed = self.context.look()
+        check.validate(self.context, observed, check.is_underway(record, self.request), staged=False)
+        done = self._is_done(observed, record)
         return dict(self._result("unchanged" if done else self.request.state), changed=not done)
 
     def perform(self, wait):
         # type: (float) -> Dict[str, Any]
         """Run the swap and wait a limited time; the result says whether it finished."""
-        make_dir(self.store.folder)
+        make_dir(self.store.directory)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
         if not self._take_lock(holder):
             return self._join(wait)
@@ -108,7 +108,7 @@ class Call(object):
         record = self.store.read()
         if record.get("finished") and record["run"] == self.request.run:
             return result_of(record)
-        check.no_other_is_unfinished(record, self.request)
+        check.refuse_other_swap(record, self.request)
         return None
 
     def _start(self):
@@ -117,57 +117,57 @@ class Call(object):
         record = new_record(self.request.id, self.request.state, self.request.run)
         journal = Journal(record, self.node.now, self.node.clock, lambda _record: None)
         looks = []
-        journal.step("look", lambda: looks.append(self.site.look()))
+        journal.step("look", lambda: looks.append(self.context.look()))
         underway = check.is_underway(former, self.request)
         if self._is_done(looks[0], former):
             return self._finish_done(former, underway)
-        journal.step("verify", lambda: check.validate(self.site, looks[0], underway, staged=True))
+        journal.step("verify", lambda: check.validate(self.context, looks[0], underway, staged=True))
         self._take_over(record, former, looks[0], underway)
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
         journal.save()
         self.spawn(self._worker(journal, looks[0]), self.store.log.path)
         return result_of(record)
 
-    def _worker(self, journal, look):
+    def _worker(self, journal, observed):
         # type: (Journal, Observation) -> Callable[[], None]
         def work():
             # type: () -> None
             journal.record["pid"] = os.getpid()
             self.node.service.adopt(os.getpid())
-            Swap(self.site, journal, look).run()
+            Swap(self.context, journal, observed).run()
 
         return work
 
-    def _take_over(self, record, former, look, underway):
+    def _take_over(self, record, former, observed, underway):
         # type: (Dict[str, Any], Dict[str, Any], Observation, bool) -> None
         """Resume an interrupted swap."""
         if not underway:
             return
         record["resumed"] = True
-        record["notes"].append(_ended_in(former))
-        if not look.state.running:
+        record["notes"].append(_resume_note(former))
+        if not observed.state.running:
             record["stopped_at"] = former.get("stopped_at")
 
-    def _is_done(self, look, record):
+    def _is_done(self, observed, record):
         # type: (Observation, Dict[str, Any]) -> bool
         outcome = {"swapped": "swapped", "restored": "restored"}[self.request.state]
         trusted = bool(record.get("id") == self.request.id and record.get("finished") and record.get("outcome") == outcome)
         if self.request.state == "restored":
-            return self.site.is_restored(look, trusted)
-        return self.site.is_swapped(look, trusted)
+            return self.context.is_restored(observed, trusted)
+        return self.context.is_swapped(observed, trusted)
 
     def _finish_done(self, former, underway):
         # type: (Dict[str, Any], bool) -> Dict[str, Any]
         """Report that nothing is left to do, and complete the record of an interrupted swap."""
         if not underway:
             return self._result("unchanged")
-        self.site.copies.tidy()
-        former["notes"].append(_ended_in(former))
+        self.context.copies.tidy()
+        former["notes"].append(_resume_note(former))
         if self.request.state == "swapped":
-            self.site.copies.mark_served()
+            self.context.copies.mark_served()
         former.update(finished=True, outcome=self.request.state, state=self.request.state, run=self.request.run, changed=True, step="")
         unknown = former["stopped_at"] is not None and not former["downtime"]
-        former.update(error="", downtime=None if unknown else former["downtime"], served_by_new=self.site.copies.served())
+        former.update(error="", downtime=None if unknown else former["downtime"], served_by_new=self.context.copies.served())
         former["steps"] = [dict(step, status="ok") if step["status"] == "running" else step for step in former["steps"]]
         self.store.write(former)
         return result_of(former)
@@ -175,8 +175,8 @@ class Call(object):
     def _result(self, outcome):
         # type: (str) -> Dict[str, Any]
         record = new_record(self.request.id, self.request.state, self.request.run)
-        record.update(finished=True, outcome=outcome, served_by_new=self.site.copies.served())
-        record["kept"] = {"dir": self.site.copies.folder, "files": self.site.copies.listing()}
+        record.update(finished=True, outcome=outcome, served_by_new=self.context.copies.served())
+        record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
         return result_of(record)
 
     def _follow(self, run, wait):
@@ -202,7 +202,7 @@ class Call(object):
         return result_of(record)
 
 
-def _ended_in(former):
+def _resume_note(former):
     # type: (Dict[str, Any]) -> str
     return "resumed after an interruption in step {0}".format(former.get("step") or "(none)")
 
@@ -217,7 +217,7 @@ def detach(action, log):
     try:
         os.setsid()
         if not os.fork():
-            _settle(log)
+            _redirect_output(log)
             action()
     except Exception:
         traceback.print_exc()
@@ -225,7 +225,7 @@ def detach(action, log):
         os._exit(0)
 
 
-def _settle(log):
+def _redirect_output(log):
     # type: (str) -> None
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     os.chdir("/")

@@ -26,7 +26,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def _is_lasting(path):
+def _is_persistent(path):
     # type: (str) -> bool
     """Return whether a file survives a reboot. A killed run's own drop-ins are below /run."""
     return os.path.isfile(path) and not os.path.islink(path) and not path.startswith("/run/")
@@ -44,15 +44,15 @@ class ServiceState(object):
     def facts(self, package):
         # type: (str) -> Dict[str, Any]
         """Return the state to record. package is the installed package's name."""
-        files = [path for path in self.node.service.files() if _is_lasting(path)]
-        folders = [os.path.realpath(path) for path in self.request.folders if os.path.isdir(path)]
-        above = {os.path.dirname(path) for path in folders} - set(folders)
+        files = [path for path in self.node.service.files() if _is_persistent(path)]
+        directories = [os.path.realpath(path) for path in self.request.folders if os.path.isdir(path)]
+        above = {os.path.dirname(path) for path in directories} - set(directories)
         return {
             "enabled": self.node.service.enabled(),
             "service": [{"path": path, "stays": self._stays(path, package)} for path in files],
             "runtime": runtime.record([self.node.service.name, package], self.node.processes),
             "folders": [dict(tools.ownership(path), below=False) for path in sorted(above)]
-            + [dict(tools.ownership(path), below=True) for path in folders],
+            + [dict(tools.ownership(path), below=True) for path in directories],
         }
 
     def _stays(self, path, package):
@@ -64,7 +64,7 @@ class ServiceState(object):
         # type: (bool) -> List[str]
         """Undo the installation's changes and return the affected paths. back is true in a rollback."""
         before = self.copies.before()
-        changed = self.copies.restore_service_files(all_of_it=back)
+        changed = self.copies.restore_service_files(include_packaged=back)
         changed += [entry["path"] for entry in before.get("folders", []) if tools.restore_owner(entry)]
         changed += runtime.restore(before.get("runtime", []), self.node.processes)
         if before.get("enabled") is False and self.node.service.enabled():

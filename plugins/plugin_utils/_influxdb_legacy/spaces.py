@@ -27,7 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
     VALUES,
     findings,
     from_server,
-    meaning,
+    normalized,
     retention,
     shard_duration,
 )
@@ -299,7 +299,7 @@ def _differences(wanted: Sequence[Mapping[str, Any]], actual: Sequence[Mapping[s
 
 
 def _other_values(wanted: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
-    for name, one, other in zip(VALUES, meaning(dict(wanted)), meaning(dict(actual)), strict=True):
+    for name, one, other in zip(VALUES, normalized(dict(wanted)), normalized(dict(actual)), strict=True):
         if one != other:
             yield f"{_SERVER[name]} of the shard space {wanted['name']} is {actual[name]}, not {wanted[name]}"
 

@@ -54,7 +54,7 @@ def obtain(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch) ->
         return _download(url, checksum, cache_dir, fetch)
     except OSError as error:
         raise FleetError(
-            f"{without_user(url)} cannot be stored in {cache_dir}: {error.strerror or error}",
+            f"{without_credentials(url)} cannot be stored in {cache_dir}: {error.strerror or error}",
             "a writable directory on the controller",
             "Free disk space, or set fleet_cache_dir to another directory",
         ) from error
@@ -70,7 +70,7 @@ def _download(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch)
                 digest.update(chunk)
                 file.write(chunk)
         if checksum:
-            checksum.verify(without_user(url), digest.hexdigest())
+            checksum.verify(without_credentials(url), digest.hexdigest())
         path = _cache_path(cache_dir, digest.hexdigest(), url)
         is_new = bool(checksum) or not os.path.exists(path)
         os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -104,9 +104,9 @@ def get(url: str, verify: bool | str, limit: _limits.Limit, require_tls: bool = 
                 raise _failure(url, f"the server responded with {response.status_code} {response.reason}")
             if require_tls:
                 _require_tls([step.url for step in (*response.history, response)], verify)
-            yield from _body(response, without_user(url), limit)
+            yield from _body(response, without_credentials(url), limit)
     except (requests.RequestException, OSError) as error:
-        raise _failure(url, _root_cause(error).replace(url, without_user(url))) from None
+        raise _failure(url, _root_cause(error).replace(url, without_credentials(url))) from None
 
 
 def _body(response: requests.Response, name: str, limit: _limits.Limit) -> Iterator[bytes]:
@@ -123,14 +123,14 @@ def _require_tls(urls: Iterable[str], verify: bool | str) -> None:
     for url in urls:
         if not verify or urlsplit(url).scheme != "https":
             raise FleetError(
-                f"{without_user(url)} has no checksum and is not protected by verified TLS",
+                f"{without_credentials(url)} has no checksum and is not protected by verified TLS",
                 remedy="Add a checksum (-e fleet_package_checksum=sha256:...), or use https with a valid certificate",
             )
 
 
 def _failure(url: str, reason: str) -> FleetError:
     return FleetError(
-        f"{without_user(url)} cannot be downloaded: {reason}",
+        f"{without_credentials(url)} cannot be downloaded: {reason}",
         remedy="Check the URL (and ca_path for a private CA), or download the package and pass its path",
     )
 
@@ -147,7 +147,7 @@ def file_name(url: str) -> str:
     return unquote(urlsplit(url).path.rpartition("/")[2])
 
 
-def without_user(url: str) -> str:
+def without_credentials(url: str) -> str:
     """Return the URL without credentials and query, which may hold secrets."""
     parts = urlsplit(url)
     return parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="").geturl()

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
-AGAIN = "Download the package again and compare its checksum with the vendor's"
+DOWNLOAD_AGAIN = "Download the package again and compare its checksum with the vendor's"
 
 
 @dataclass(frozen=True)
@@ -42,4 +42,4 @@ class Package:
 
 def damaged(path: str, what: str) -> FleetError:
     """Return the error for a damaged file."""
-    return FleetError(f"{path} is damaged or truncated: {what}", "a complete package", AGAIN)
+    return FleetError(f"{path} is damaged or truncated: {what}", "a complete package", DOWNLOAD_AGAIN)

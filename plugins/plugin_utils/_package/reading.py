@@ -26,7 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import archive, debian, redhat
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.installer import SUFFIX, read_installer
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.metadata_cache import load, store
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import AGAIN, Package, damaged
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DOWNLOAD_AGAIN, Package, damaged
 
 _CHUNK = 1 << 20
 _DAMAGED = (tarfile.TarError, EOFError, lzma.LZMAError, zlib.error, gzip.BadGzipFile)
@@ -124,7 +124,7 @@ def _digest(file: BinaryIO, algorithm: str = "sha256") -> tuple[str, int]:
 
 def _not_a_package(path: str, head: bytes) -> FleetError:
     if not head:
-        return FleetError(f"{path} is empty", "a .deb or .rpm package, or a .tar.gz archive", AGAIN)
+        return FleetError(f"{path} is empty", "a .deb or .rpm package, or a .tar.gz archive", DOWNLOAD_AGAIN)
     start = head.lstrip(b"\xef\xbb\xbf \t\r\n")
     kind = next((text for magic, text in _KINDS if start.startswith(magic)), "a file of unknown type")
     return FleetError(

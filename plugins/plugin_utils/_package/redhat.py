@@ -23,7 +23,7 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     """Return the package's metadata; digest and size are the file's."""
     try:
         signature, header, content = rpm_file.read_headers(file)
-        about = rpm_file.About(header)
+        about = rpm_file.Metadata(header)
         archive = file.tell()
         _verify_payload(path, signature, header, content, file)
         file.seek(archive)

@@ -55,11 +55,11 @@ def backup(params, run_command, clock, check_mode):
     work = Backup(params, run_command, clock)
     kept = work.kept()
     if kept or check_mode:
-        return dict(kept or NOTHING, changed=not kept)
+        return dict(kept or EMPTY_RESULT, changed=not kept)
     return dict(work.take(), changed=True)
 
 
-NOTHING = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
+EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
 """The result fields for a backup that check mode did not take."""
 
 
@@ -73,7 +73,7 @@ class Backup(object):
         self.clock = clock
         self.dest = os_path(params["dest"])
         self.raft = os.path.join(os_path(params["meta_dir"]), RAFT)
-        self.folders = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
+        self.directories = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
 
     def kept(self):
         # type: () -> Optional[Dict[str, Any]]
@@ -90,7 +90,7 @@ class Backup(object):
                 "sha256 " + note["sha256"],
                 "move {0} away and run again to take a new backup".format(path_text(self.dest)),
             )
-        return self._result(note, self._verified(path, content, shards_on_disk(self.folders)))
+        return self._result(note, self._verified(path, content, shards_on_disk(self.directories)))
 
     def take(self):
         # type: () -> Dict[str, Any]
@@ -109,52 +109,52 @@ class Backup(object):
         """Take one backup in a new directory. Return None if the metadata changed meanwhile. An unverified backup is removed."""
         started = self.clock()
         before = self._raft_digest()
-        folder = self._new_directory()
+        directory = self._new_directory()
         try:
-            execute(self._command(folder), self.params["timeout"], self.run_command)
-            path = sole_backup(folder)
-            content, on_disk = content_of(path), shards_on_disk(self.folders)
+            execute(self._command(directory), self.params["timeout"], self.run_command)
+            path = single_backup(directory)
+            content, on_disk = content_of(path), shards_on_disk(self.directories)
             if self._raft_digest() != before:
-                remove_entry(folder)
+                remove_entry(directory)
                 return None
             metastore = self._verified(path, content, on_disk)
         except Exception:  # never leave files that could pass for a backup
-            remove_entry(folder)
+            remove_entry(directory)
             raise
         note = {
-            "attempt": os.path.basename(folder),
+            "attempt": os.path.basename(directory),
             "file": os.path.basename(path),
             "sha256": hashlib.sha256(content).hexdigest(),
             "raft_sha256": before,
             "taken_at": int(started),
             "attempts": attempt,
         }
-        sync_tree(folder)
+        sync_tree(directory)
         write_json(os.path.join(self.dest, MARKER), note, durable=True)
         return self._result(note, metastore)
 
-    def _command(self, folder):
+    def _command(self, directory):
         # type: (str) -> List[str]
         """Without -database, influxd backs up the metastore alone."""
-        return [self.params["program"], "backup", "-host", self.params["host"], folder]
+        return [self.params["program"], "backup", "-host", self.params["host"], directory]
 
     def _new_directory(self):
         # type: () -> str
         """Use a new directory, because a restore would pick up the files of an interrupted attempt."""
         make_dir(self.dest)
         taken = [int(found.group(1)) for found in map(ATTEMPT.match, os.listdir(self.dest)) if found]
-        folder = os.path.join(self.dest, "attempt-{0}".format(max(taken + [0]) + 1))
-        os.mkdir(folder, 0o700)
-        return folder
+        directory = os.path.join(self.dest, "attempt-{0}".format(max(taken + [0]) + 1))
+        os.mkdir(directory, 0o700)
+        return directory
 
     def _raft_digest(self):
         # type: () -> str
-        if not os.path.isdir(self.folders[0]):
+        if not os.path.isdir(self.directories[0]):
             raise FleetError(
-                "There is no directory {0}".format(path_text(self.folders[0])), "the server's data directory", "correct data_dir"
+                "There is no directory {0}".format(path_text(self.directories[0])), "the server's data directory", "correct data_dir"
             )
         if not os.path.isfile(self.raft):
-            raise no_raft(self.raft, self.folders)
+            raise no_raft(self.raft, self.directories)
         return digest_of(self.raft)
 
     def _verified(self, path, content, on_disk):
@@ -180,27 +180,27 @@ class Backup(object):
         return dict(result, path=path_text(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore))
 
 
-def sole_backup(folder):
+def single_backup(directory):
     # type: (str) -> str
     """Return the only meta.NN in a directory. A restore takes the last meta.*, complete or not (restore.go, unpackMeta)."""
-    names = sorted(name for name in os.listdir(folder) if name.startswith("meta.")) if os.path.isdir(folder) else []
+    names = sorted(name for name in os.listdir(directory) if name.startswith("meta.")) if os.path.isdir(directory) else []
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
-        return os.path.join(folder, names[0])
+        return os.path.join(directory, names[0])
     raise FleetError(
-        "{0} holds {1}".format(path_text(folder), ", ".join(path_text(name) for name in names) or "no backup of the metastore"),
+        "{0} holds {1}".format(path_text(directory), ", ".join(path_text(name) for name in names) or "no backup of the metastore"),
         "exactly one meta.NN, because a restore takes the last meta.* even if it is incomplete",
         "take a new backup into an empty directory",
     )
 
 
-def no_raft(raft, folders):
+def no_raft(raft, directories):
     # type: (str, List[str]) -> FleetError
     """Report a missing raft.db. The startup error of newer versions suggests deleting it."""
-    named = sorted(named_on_disk(folders).items())
-    told = "; ".join("{0} ({1})".format(name, ", ".join(policies)) for name, policies in named)
+    named = sorted(named_on_disk(directories).items())
+    reported = "; ".join("{0} ({1})".format(name, ", ".join(policies)) for name, policies in named)
     return FleetError(
         "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}".format(
-            path_text(raft), told or "none"
+            path_text(raft), reported or "none"
         ),
         "the metastore of the running server",
         "correct meta_dir, or restore the directory from a backup. No other file holds the users, durations and queries",

@@ -44,14 +44,14 @@ def differences(shown, found):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
     """List the differences between the metadata from influxdb_info and a metastore."""
     try:
-        server = shown_facts(container_to_text(shown))
+        server = server_facts(container_to_text(shown))
     except (KeyError, TypeError, AttributeError) as error:
         raise FleetError(
             "The option expect cannot be understood ({0!r})".format(error),
             "the metadata result of influxdb_info",
             "pass that result unchanged",
         )
-    backup = found_facts(container_to_text(found))
+    backup = metastore_facts(container_to_text(found))
     return (
         ["{0} is missing".format(_named(key)) for key in sorted(set(server) - set(backup))]
         + ["{0} is not on the server".format(_named(key)) for key in sorted(set(backup) - set(server))]
@@ -73,7 +73,7 @@ def _unequal(name, server, backup):
             yield "{0} has a different {1}: the server shows {2}, the backup {3}".format(name, key, *pair)
 
 
-def shown_facts(metadata):
+def server_facts(metadata):
     # type: (Dict[str, Any]) -> Facts
     facts = {}  # type: Facts
     for database in metadata["databases"]:
@@ -90,7 +90,7 @@ def shown_facts(metadata):
     return _add_users(facts, metadata["users"])
 
 
-def found_facts(metastore):
+def metastore_facts(metastore):
     # type: (Dict[str, Any]) -> Facts
     facts = {}  # type: Facts
     for database in metastore["databases"]:
@@ -146,26 +146,28 @@ def nanoseconds(text):
 # Shards on disk
 
 
-def shards_on_disk(folders):
+def shards_on_disk(directories):
     # type: (List[str]) -> Set[Shard]
     """List the shards of any format in the data and WAL directories."""
     return {
         (path_text(database), path_text(policy), int(number))
-        for folder in folders
-        for database in subdirectories(folder)
-        for policy in subdirectories(os.path.join(folder, database))
-        for number in list_dir(os.path.join(folder, database, policy))
+        for directory in directories
+        for database in subdirectories(directory)
+        for policy in subdirectories(os.path.join(directory, database))
+        for number in list_dir(os.path.join(directory, database, policy))
         if number.isdigit() and database != INTERNAL
     }
 
 
-def named_on_disk(folders):
+def named_on_disk(directories):
     # type: (List[str]) -> Dict[str, List[str]]
     """Derive the databases and policies from directory names."""
     found = {}  # type: Dict[str, Set[str]]
-    for folder in folders:
-        for database in subdirectories(folder):
-            found.setdefault(path_text(database), set()).update(path_text(name) for name in subdirectories(os.path.join(folder, database)))
+    for directory in directories:
+        for database in subdirectories(directory):
+            found.setdefault(path_text(database), set()).update(
+                path_text(name) for name in subdirectories(os.path.join(directory, database))
+            )
     return {database: sorted(policies) for database, policies in found.items() if database != INTERNAL}
 
 

@@ -42,13 +42,13 @@ ONE, MAYBE, MANY = "required", "optional", "repeated"
 def parse(content, name="The file"):
     # type: (bytes, str) -> Dict[str, Any]
     """Parse a metastore backup. name labels it in errors."""
-    return _told(name, lambda: _parse(content))
+    return _parse_or_fail(name, lambda: _parse(content))
 
 
 def parse_metastore(message, name="The metastore"):
     # type: (bytes, str) -> Dict[str, Any]
     """Parse a bare metastore, such as meta.db. The result's node is None."""
-    return _told(name, lambda: _shape(_decoded(message), None))
+    return _parse_or_fail(name, lambda: _shape(_decoded(message), None))
 
 
 def load(path):
@@ -117,7 +117,7 @@ def counts(metastore):
     }
 
 
-def _told(name, read):
+def _parse_or_fail(name, read):
     # type: (str, Callable[[], Dict[str, Any]]) -> Dict[str, Any]
     try:
         return read()
@@ -167,8 +167,8 @@ def _shape(data, node):
     }  # type: Dict[str, Any]
     shaped.update((name, data[name]) for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes"))
     groups = [group for database in data["databases"] for policy in database["policies"] for group in policy["groups"]]
-    _check_numbers("shard groups", [group["id"] for group in groups], data["max_shard_group_id"])
-    _check_numbers("shards", [shard["id"] for group in groups for shard in group["shards"]], data["max_shard_id"])
+    _check_ids("shard groups", [group["id"] for group in groups], data["max_shard_group_id"])
+    _check_ids("shards", [shard["id"] for group in groups for shard in group["shards"]], data["max_shard_id"])
     return shaped
 
 
@@ -231,7 +231,7 @@ def _unique(items, what):
     return sorted(items, key=lambda item: item["name"])
 
 
-def _check_numbers(what, numbers, highest):
+def _check_ids(what, numbers, highest):
     # type: (str, List[int], int) -> None
     """Ids must be unique and at most the stored maximum, which yields the next id (services/meta/data.go, CreateShardGroup)."""
     if len(set(numbers)) != len(numbers):

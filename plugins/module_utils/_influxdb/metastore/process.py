@@ -53,8 +53,8 @@ def may_use(process, meta, proc="/proc"):
     root = "{0}/{1}/root".format(proc, process["pid"])
     root = root if os.path.isdir(root) else ""
     environ = procfs.environment(process["pid"], VARIABLE, proc) or {}
-    folder = environ.get(VARIABLE) or meta_dir_in(procfs.read_text(root + config_in(process["args"])))
-    return folder is None or _is_same(root + folder, meta)
+    directory = environ.get(VARIABLE) or meta_dir_in(procfs.read_text(root + config_in(process["args"])))
+    return directory is None or _is_same(root + directory, meta)
 
 
 def _is_same(path, meta):

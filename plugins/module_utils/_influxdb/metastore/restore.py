@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, sole_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, single_backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     counts,
@@ -58,7 +58,7 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     return work.result(True, started)
 
 
-def put_back(meta_dir, keep):
+def restore_original(meta_dir, keep):
     # type: (str, str) -> bool
     """Restore the original meta directory of a stopped server. Return False if keep has no copy."""
     kept = OriginalCopy(os_path(keep))
@@ -71,11 +71,11 @@ def put_back(meta_dir, keep):
 class OriginalCopy(object):
     """The copy of the original meta directory, and the progress of the restore."""
 
-    def __init__(self, folder):
+    def __init__(self, directory):
         # type: (str) -> None
-        self.folder = folder
-        self.former = os.path.join(folder, "former")
-        self._note = os.path.join(folder, "restore.json")
+        self.directory = directory
+        self.former = os.path.join(directory, "former")
+        self._note = os.path.join(directory, "restore.json")
 
     def note(self):
         # type: () -> Dict[str, Any]
@@ -92,7 +92,7 @@ class OriginalCopy(object):
     def refuse_other(self, meta):
         # type: (str) -> None
         """Fail if an existing copy differs from the current directory. The copy is never replaced."""
-        if os.path.isdir(self.former) and not self.is_interrupted() and tools.survey(self.former) != tools.survey(meta):
+        if os.path.isdir(self.former) and not self.is_interrupted() and tools.tree_listing(self.former) != tools.tree_listing(meta):
             raise FleetError(
                 "{0} is a copy of an earlier state of {1}".format(path_text(self.former), path_text(meta)),
                 "a new directory, or a copy of the current state",
@@ -103,12 +103,12 @@ class OriginalCopy(object):
         # type: (str) -> None
         if os.path.isdir(self.former):
             return
-        make_dir(self.folder)
+        make_dir(self.directory)
         partial = self.former + ".partial"
         tools.remove_entry(partial)
         tools.copy_entry(meta, partial)
         copy_times(meta, partial)
-        if tools.survey(partial) != tools.survey(meta):
+        if tools.tree_listing(partial) != tools.tree_listing(meta):
             raise FleetError(
                 "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)), "an equal copy", "check both disks"
             )
@@ -156,7 +156,7 @@ class Restore(object):
     def refuse(self, proc):
         # type: (str) -> None
         """Check the preconditions."""
-        refuse_nested(self.meta, self.kept.folder)
+        refuse_nested(self.meta, self.kept.directory)
         refuse_running(self.meta, self.raft, proc)
         state = self.kept.former if self.kept.is_interrupted() else self.meta
         refuse_meta_db(os.path.join(state, META_DB))
@@ -180,8 +180,8 @@ class Restore(object):
     def _run(self):
         # type: () -> None
         """influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go)."""
-        folder = os.path.dirname(os_path(self.params["backup"]))
-        argv = [self.params["program"], "restore", "-metadir=" + self.meta, folder]
+        directory = os.path.dirname(os_path(self.params["backup"]))
+        argv = [self.params["program"], "restore", "-metadir=" + self.meta, directory]
         result = self.run_command(["timeout", "-k", "10", str(self.params["timeout"])] + argv)
         if result.rc == 0:
             return
@@ -210,7 +210,7 @@ class Restore(object):
             )
         # influxd restore only removes this if raft.db existed.
         tools.remove_file(os.path.join(self.meta, NODE_JSON))
-        for path in everything(self.meta):
+        for path in tree_paths(self.meta):
             os.lchown(path, *self.owner)
         tools.sync_tree(self.meta)
         return int(found["index"])
@@ -245,7 +245,7 @@ class Restore(object):
 def expected_backup(path, digest):
     # type: (str, str) -> bytes
     """Read the backup, which must be the only one in its directory and have the verified checksum."""
-    if os.path.basename(sole_backup(os.path.dirname(path))) != os.path.basename(path):
+    if os.path.basename(single_backup(os.path.dirname(path))) != os.path.basename(path):
         raise FleetError("{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup")
     if digest_of(path) != digest:
         raise FleetError(
@@ -311,11 +311,11 @@ def owner_of(owner, group):
 # Directory trees
 
 
-def everything(path):
+def tree_paths(path):
     # type: (str) -> List[str]
     """List a directory and its contents recursively, without following links."""
     names = os.listdir(path) if os.path.isdir(path) and not os.path.islink(path) else []
-    return [path] + [found for name in names for found in everything(os.path.join(path, name))]
+    return [path] + [found for name in names for found in tree_paths(os.path.join(path, name))]
 
 
 def copy_times(source, target):

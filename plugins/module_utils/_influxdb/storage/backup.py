@@ -44,7 +44,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 KINDS = ("metadata", "portable", "legacy", "none")
 MARKER = "verified.json"
 BLOCK = 512
-PIECE = 1024 * 1024
+CHUNK = 1024 * 1024
 UNFINISHED = "unfinished"
 """Marks a backup in progress. Only directories with this marker are ever cleared."""
 NOTES = (MARKER, MARKER + ".new", UNFINISHED)
@@ -197,7 +197,7 @@ def verify(params, now):
     if kind == "portable":
         metastore, archives = read_portable(dest, names)
     else:
-        metastore, archives = read_plain(dest, names, kind == "legacy")
+        metastore, archives = read_legacy(dest, names, kind == "legacy")
     expected = expected_shards(params["shards"], now)
     check_known(dest, metastore, expected, params["databases"])
     absent = check_complete(dest, set(archives), expected, params["data_dir"]) if kind != "metadata" else []
@@ -254,7 +254,7 @@ def check_complete(dest, found, expected, data_dir):
     return sorted(shard[2] for shard in absent)
 
 
-def read_plain(dest, names, with_shards):
+def read_legacy(dest, names, with_shards):
     # type: (str, List[str], bool) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
     """Read the metastore and archives of a legacy backup. influxd restores the last meta.NN."""
     metas = [name for name in names if re.match(r"^meta\.\d\d$", name)]
@@ -349,7 +349,7 @@ def read_tar(path, opener):
         stream = opener(path, "rb")
         try:
             members = list(tar_members(stream))
-            while stream.read(PIECE):
+            while stream.read(CHUNK):
                 pass
             return members, stream.tell()
         finally:

@@ -19,7 +19,6 @@ import signal
 import stat
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
@@ -36,6 +35,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     file_format,
     subdirectories,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -77,32 +77,32 @@ class Conversion(object):
     def due(self):
         # type: () -> List[str]
         """Return the unconverted shards, sorted by id."""
-        found = [place for place in places(self.data) if _is_shard_file(self._path(place))]
-        return sorted(found, key=lambda place: int(os.path.basename(place)))
+        found = [shard_path for shard_path in shard_paths(self.data) if _is_shard_file(self._path(shard_path))]
+        return sorted(found, key=lambda shard_path: int(os.path.basename(shard_path)))
 
     def leftovers(self):
         # type: () -> List[str]
         """Return the ID.tsm directories of an interrupted conversion."""
         return [
-            place
-            for place in places(self.data)
-            if LEFTOVER.match(os.path.basename(place)) and os.path.isdir(self._path(place))
+            shard_path
+            for shard_path in shard_paths(self.data)
+            if LEFTOVER.match(os.path.basename(shard_path)) and os.path.isdir(self._path(shard_path))
         ]
 
     def undoable(self):
         # type: () -> List[str]
         """Return the converted shards that have had no writes or deletes since."""
-        return [place for place in self._kept_places() if not self._is_in_use(place)]
+        return [shard_path for shard_path in self._kept_shards() if not self._is_in_use(shard_path)]
 
     def kept_any(self):
         # type: () -> bool
         """Return whether any original file is kept."""
-        return bool(self._kept_places())
+        return bool(self._kept_shards())
 
-    def is_unproved(self):
+    def is_unverified(self):
         # type: () -> bool
         """Return whether a conversion was interrupted."""
-        return any(place not in self._proved() for place in self._kept_places())
+        return any(shard_path not in self._verified() for shard_path in self._kept_shards())
 
     def running(self):
         # type: () -> List[int]
@@ -110,29 +110,29 @@ class Conversion(object):
         name = os.path.basename(self.program or "influx_tsm")
         return [one["pid"] for one in procfs.find(name) if os.path.realpath(one["args"][-1]) == self.data]
 
-    def _path(self, place):
+    def _path(self, shard_path):
         # type: (str) -> str
-        return os.path.join(self.data, place)
+        return os.path.join(self.data, shard_path)
 
-    def _kept_places(self):
+    def _kept_shards(self):
         # type: () -> List[str]
-        return places(self.kept)
+        return shard_paths(self.kept)
 
-    def _proved(self):
+    def _verified(self):
         # type: () -> Dict[str, Any]
         found = read_json(self._note).get("shards", {})  # type: Dict[str, Any]
-        return {os_path(place): content for place, content in found.items()}
+        return {os_path(shard_path): content for shard_path, content in found.items()}
 
-    def _is_in_use(self, place):
+    def _is_in_use(self, shard_path):
         # type: (str) -> bool
-        proved = self._proved()
-        return place in proved and os.path.isdir(self._path(place)) and self._content(place) != proved[place]
+        verified = self._verified()
+        return shard_path in verified and os.path.isdir(self._path(shard_path)) and self._content(shard_path) != verified[shard_path]
 
-    def _content(self, place):
+    def _content(self, shard_path):
         # type: (str) -> List[List[Any]]
         """Return the names, sizes and times of a tsm1 shard's files, including its WAL."""
-        stored = [path for path in files_below(self._path(place)) if path.endswith(STORED)]
-        logged = [path for path in files_below(os.path.join(self.wal, place)) if os.path.getsize(path)]
+        stored = [path for path in files_below(self._path(shard_path)) if path.endswith(STORED)]
+        logged = [path for path in files_below(os.path.join(self.wal, shard_path)) if os.path.getsize(path)]
         return sorted([path_text(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in stored + logged)
 
     # Conversion
@@ -143,7 +143,7 @@ class Conversion(object):
         due = self.due()
         if not due:
             return
-        if self.running() and not self.is_unproved():
+        if self.running() and not self.is_unverified():
             raise FleetError(
                 "influx_tsm is running on {0}: process {1}".format(path_text(self.data), self.running()[0]),
                 "no other conversion",
@@ -153,11 +153,11 @@ class Conversion(object):
             raise FleetError(
                 "There is no binary {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
             )
-        for folder, needed in self._space_needed(due).items():
-            free = free_space(folder)["free"]
+        for directory, needed in self._space_needed(due).items():
+            free = free_space(directory)["free"]
             if free < needed + SPARE:
                 raise FleetError(
-                    "{0} has {1} MiB free".format(path_text(folder), free >> 20),
+                    "{0} has {1} MiB free".format(path_text(directory), free >> 20),
                     "{0} MiB for the converted shards, beside the original files".format((needed + SPARE) >> 20),
                     "free disk space there",
                 )
@@ -168,11 +168,11 @@ class Conversion(object):
         beside = os.path.dirname(self.kept)
         disks = {}  # type: Dict[int, str]
         needs = {}  # type: Dict[str, int]
-        for place in due:
-            path = self._path(place)
+        for shard_path in due:
+            path = self._path(shard_path)
             found = os.stat(path)
-            there = disks.setdefault(found.st_dev, os.path.dirname(path))
-            needs[there] = needs.get(there, 0) + found.st_size
+            present = disks.setdefault(found.st_dev, os.path.dirname(path))
+            needs[present] = needs.get(present, 0) + found.st_size
             if found.st_dev != os.stat(beside).st_dev:
                 here = disks.setdefault(os.stat(beside).st_dev, beside)
                 needs[here] = needs.get(here, 0) + found.st_size
@@ -185,7 +185,7 @@ class Conversion(object):
         On a FleetError all shards are unchanged. The reason shards-unflushed means that a WAL has points, which influx_tsm would
         miss.
         """
-        self.undo(only_unproved=True)
+        self.undo(only_unverified=True)
         notes = self._handle_leftovers()
         due = self.due()
         if not due:
@@ -195,28 +195,28 @@ class Conversion(object):
         try:
             return dict(self._perform(due), notes=notes)
         except Exception:
-            self.undo(only_unproved=True)
+            self.undo(only_unverified=True)
             raise
 
     def _handle_leftovers(self):
         # type: () -> List[str]
         """Adopt or move aside the leftovers of an interrupted conversion. ID.tsm is complete if the original file is gone."""
         notes = []
-        for place in self.leftovers():
-            folder, shard = self._path(place), self._path(place)[: -len(TEMPORARY)]
+        for shard_path in self.leftovers():
+            directory, shard = self._path(shard_path), self._path(shard_path)[: -len(TEMPORARY)]
             if os.path.lexists(shard):
-                moved = move_aside(folder, self.data)
-                notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(path_text(folder), moved))
+                moved = move_aside(directory, self.data)
+                notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(path_text(directory), moved))
             else:
-                copy_owner(folder, os.stat(os.path.dirname(folder)))
-                os.rename(folder, shard)
+                copy_owner(directory, os.stat(os.path.dirname(directory)))
+                os.rename(directory, shard)
                 notes.append("the interrupted conversion of {0} was finished".format(path_text(shard)))
         return notes
 
     def _refuse_unflushed(self, due):
         # type: (List[str]) -> None
         unflushed = [
-            place for place in due if any(os.path.getsize(path) for path in files_below(os.path.join(self.wal, place)))
+            shard_path for shard_path in due if any(os.path.getsize(path) for path in files_below(os.path.join(self.wal, shard_path)))
         ]
         if unflushed:
             raise FleetError(
@@ -230,33 +230,33 @@ class Conversion(object):
 
     def _perform(self, due):
         # type: (List[str]) -> Dict[str, Any]
-        before = [os.stat(self._path(place)) for place in due]
-        for place in due:
-            self._keep(place)
-        told = convert_all(self.program, self.data, len(due), self._run_command)
-        for place, was in zip(due, before):
-            self._prove(place, was)
-        shards = dict(self._proved())
-        shards.update((place, self._content(place)) for place in due)
-        write_json(self._note, {"shards": {path_text(place): content for place, content in shards.items()}}, durable=True)
-        return dict(told, shards=[path_text(place) for place in due], bytes=sum(was.st_size for was in before))
+        before = [os.stat(self._path(shard_path)) for shard_path in due]
+        for shard_path in due:
+            self._keep(shard_path)
+        reported = convert_all(self.program, self.data, len(due), self._run_command)
+        for shard_path, was in zip(due, before):
+            self._verify(shard_path, was)
+        shards = dict(self._verified())
+        shards.update((shard_path, self._content(shard_path)) for shard_path in due)
+        write_json(self._note, {"shards": {path_text(shard_path): content for shard_path, content in shards.items()}}, durable=True)
+        return dict(reported, shards=[path_text(shard_path) for shard_path in due], bytes=sum(was.st_size for was in before))
 
-    def _keep(self, place):
+    def _keep(self, shard_path):
         # type: (str) -> None
-        kept = os.path.join(self.kept, place)
+        kept = os.path.join(self.kept, shard_path)
         make_dir(self.kept)
         make_dir(os.path.dirname(kept))
         if os.path.lexists(kept):
             raise FleetError(
                 "{0} already exists from an earlier conversion".format(path_text(kept)),
                 "one conversion of a shard",
-                "move it away, if {0} is the file to convert".format(path_text(self._path(place))),
+                "move it away, if {0} is the file to convert".format(path_text(self._path(shard_path))),
             )
-        link(self._path(place), kept)
+        link(self._path(shard_path), kept)
 
-    def _prove(self, place, was):
+    def _verify(self, shard_path, was):
         # type: (str, os.stat_result) -> None
-        path, kept = self._path(place), os.stat(os.path.join(self.kept, place))
+        path, kept = self._path(shard_path), os.stat(os.path.join(self.kept, shard_path))
         if not os.path.isdir(path) or os.path.lexists(path + TEMPORARY):
             raise FleetError("{0} was not converted".format(path_text(path)), "a directory in place of the file")
         if (kept.st_size, int(kept.st_mtime)) != (was.st_size, int(was.st_mtime)):
@@ -269,22 +269,22 @@ class Conversion(object):
 
     # Rollback
 
-    def undo(self, only_unproved=False):
+    def undo(self, only_unverified=False):
         # type: (bool) -> List[str]
         """Restore the original files. Return the shards that stay tsm1 because they changed since; 0.10 reads those too."""
-        if self.is_unproved():
+        if self.is_unverified():
             self._kill_orphans()
-        proved = self._proved()
-        back = [place for place in self.undoable() if not (only_unproved and place in proved)]
-        for place in back:
-            self._put_back(place)
-        kept = self._kept_places()
-        left = {place: content for place, content in proved.items() if place in kept}
+        verified = self._verified()
+        back = [shard_path for shard_path in self.undoable() if not (only_unverified and shard_path in verified)]
+        for shard_path in back:
+            self._restore(shard_path)
+        kept = self._kept_shards()
+        left = {shard_path: content for shard_path, content in verified.items() if shard_path in kept}
         if not kept:
             tools.remove_entry(self.kept)
-        elif left != proved:
-            write_json(self._note, {"shards": {path_text(place): content for place, content in left.items()}}, durable=True)
-        return [] if only_unproved else sorted(left)
+        elif left != verified:
+            write_json(self._note, {"shards": {path_text(shard_path): content for shard_path, content in left.items()}}, durable=True)
+        return [] if only_unverified else sorted(left)
 
     def _kill_orphans(self):
         # type: () -> None
@@ -297,10 +297,10 @@ class Conversion(object):
             time.sleep(0.1)
         raise FleetError("influx_tsm does not exit: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk")
 
-    def _put_back(self, place):
+    def _restore(self, shard_path):
         # type: (str) -> None
         """Restore one shard. This is resumable, because the kept file is removed last."""
-        path, kept = self._path(place), os.path.join(self.kept, place)
+        path, kept = self._path(shard_path), os.path.join(self.kept, shard_path)
         if not is_same_file(path, kept):
             tools.remove_entry(path + TEMPORARY)
             if os.path.lexists(path):
@@ -325,11 +325,11 @@ def rehearse(params, run_command, sleep):
     tried = {}  # type: Dict[str, str]
     size = 0
     try:
-        for place in sorted(work.due(), key=lambda place: os.path.getsize(os.path.join(work.data, place))):
-            path = os.path.join(work.data, place)
+        for shard_path in sorted(work.due(), key=lambda shard_path: os.path.getsize(os.path.join(work.data, shard_path))):
+            path = os.path.join(work.data, shard_path)
             kind = file_format(path)
-            if kind not in tried and copy_at_rest(path, os.path.join(scratch, place), sleep):
-                tried[kind] = place
+            if kind not in tried and copy_if_stable(path, os.path.join(scratch, shard_path), sleep):
+                tried[kind] = shard_path
                 size += os.path.getsize(path)
         if work.due() and not tried:
             raise FleetError(
@@ -340,10 +340,10 @@ def rehearse(params, run_command, sleep):
         points = convert_all(work.program, scratch, len(tried), run_command)["points"] if tried else 0
     finally:
         tools.remove_entry(params["scratch"])
-    return {"shards": sorted(path_text(place) for place in tried.values()), "points": points, "bytes": size}
+    return {"shards": sorted(path_text(shard_path) for shard_path in tried.values()), "points": points, "bytes": size}
 
 
-def copy_at_rest(path, target, sleep):
+def copy_if_stable(path, target, sleep):
     # type: (str, str, Callable[[float], None]) -> bool
     """Copy a file that the server may be writing to. Return False if it changed during every attempt."""
     make_dir(os.path.dirname(target))
@@ -373,24 +373,24 @@ def convert_all(program, data, number, run_command):
             plural(number, "converted shard"),
             REMEDY,
         )
-    told = {name: int(count) for name, count in SUMMARY.findall(result.out)}
+    reported = {name: int(count) for name, count in SUMMARY.findall(result.out)}
     try:
-        filtered = told["NaN filtered"] + told["Inf filtered"]
-        whole = told["Shards converted"] == number and told["Points read"] == told["Points written"] + filtered
+        filtered = reported["NaN filtered"] + reported["Inf filtered"]
+        whole = reported["Shards converted"] == number and reported["Points read"] == reported["Points written"] + filtered
     except KeyError:
         whole = False
     if not whole:
         raise FleetError(
             "{0} reports {1}".format(
-                program, ", ".join("{0}: {1}".format(*item) for item in sorted(told.items())) or "nothing"
+                program, ", ".join("{0}: {1}".format(*item) for item in sorted(reported.items())) or "nothing"
             ),
             "{0} converted, and as many points written as read".format(plural(number, "shard")),
             "inspect these shards before you retry; nothing was changed",
         )
-    return {"points": told["Points written"], "filtered": filtered}
+    return {"points": reported["Points written"], "filtered": filtered}
 
 
-def places(data):
+def shard_paths(data):
     # type: (str) -> List[str]
     """Return DATABASE/POLICY/NAME of every entry at the level of shards."""
     return [
@@ -408,7 +408,7 @@ def _is_shard_file(path):
 
 def files_below(path):
     # type: (str) -> List[str]
-    return [os.path.join(folder, name) for folder, _folders_in_it, names in os.walk(path) for name in names]
+    return [os.path.join(directory, name) for directory, _directories, names in os.walk(path) for name in names]
 
 
 def is_same_file(one, other):

@@ -67,9 +67,9 @@ It skips linked databases and policies in the data directory, but not in the WAL
 def survey(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_shard_info."""
-    folders = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
+    directories = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
     expected = owner_ids(params["user"], params["group"])
-    trees = {part: Tree(folders[part], expected, FOLLOWED.get(part, ())) for part in folders}
+    trees = {part: Tree(directories[part], expected, FOLLOWED.get(part, ())) for part in directories}
     shards, others = find_shards(trees["data"], trees["wal"])
     return {
         "changed": False,
@@ -77,11 +77,11 @@ def survey(params):
         "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
         "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
         "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
-        "compacted": [path_text(name) for name in list_dir(folders["data"]) if is_compacted(os.path.join(folders["data"], name))],
+        "compacted": [path_text(name) for name in list_dir(directories["data"]) if is_compacted(os.path.join(directories["data"], name))],
         "others": others,
         "metastore": metastore(trees["meta"].path),
         "misread": [path_text(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
-        "elsewhere": elsewhere(params["process"], [trees["data"], trees["wal"]]) if params["process"] else [],
+        "elsewhere": detached_shards(params["process"], [trees["data"], trees["wal"]]) if params["process"] else [],
         "data_bytes": trees["data"].bytes,
         "wal_bytes": trees["wal"].bytes,
         "meta_bytes": trees["meta"].bytes,
@@ -90,10 +90,10 @@ def survey(params):
     }
 
 
-def metastore(folder):
+def metastore(directory):
     # type: (str) -> Dict[str, Any]
     """Return which metastore files exist, and the raft peers of 0.10 or 0.11. A standalone server may list none."""
-    path = os.path.join(folder, "peers.json")
+    path = os.path.join(directory, "peers.json")
     peers = []  # type: Any
     if os.path.exists(path):
         try:
@@ -101,14 +101,14 @@ def metastore(folder):
                 peers = native(json.load(stream))
         except ValueError:
             peers = None
-    found = {name: os.path.exists(os.path.join(folder, name + ".db")) for name in ("raft", "meta")}
+    found = {name: os.path.exists(os.path.join(directory, name + ".db")) for name in ("raft", "meta")}
     return dict(found, peers=peers if isinstance(peers, list) else None)
 
 
-def elsewhere(pid, trees, proc="/proc"):
+def detached_shards(pid, trees, proc="/proc"):
     # type: (int, List[Tree], str) -> List[str]
     """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
-    found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_folder in tree.tops}
+    found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
     known = {os.path.dirname(path) for path in open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
     return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
@@ -117,15 +117,15 @@ def elsewhere(pid, trees, proc="/proc"):
 def open_files(pid, proc="/proc"):
     # type: (int, str) -> List[str]
     """Return the paths that a process has open or mapped, including deleted files."""
-    folder = os.path.join(proc, str(pid))
+    directory = os.path.join(proc, str(pid))
 
     def read():
         # type: () -> str
-        links = [os.path.join(folder, "fd", name) for name in os.listdir(os.path.join(folder, "fd"))]
-        mapped = [line.split(None, 5)[5:] for line in procfs.read(os.path.join(folder, "maps")).splitlines()]
+        links = [os.path.join(directory, "fd", name) for name in os.listdir(os.path.join(directory, "fd"))]
+        mapped = [line.split(None, 5)[5:] for line in procfs.read(os.path.join(directory, "maps")).splitlines()]
         return "\n".join([os.readlink(link) for link in links if os.path.islink(link)] + [os_path(path[0]) for path in mapped if path])
 
-    names = set(procfs.as_owner(folder, read).splitlines())
+    names = set(procfs.as_owner(directory, read).splitlines())
     return [name[: -len(procfs.DELETED)] if name.endswith(procfs.DELETED) else name for name in names]
 
 
@@ -164,17 +164,17 @@ class Tree(object):
             self._note(path, self._status)
             self._walk(path, ())
 
-    def _walk(self, folder, parts):
+    def _walk(self, directory, parts):
         # type: (str, Tuple[str, ...]) -> None
-        for name in list_dir(folder):
-            path, below = os.path.join(folder, name), parts + (name,)
+        for name in list_dir(directory):
+            path, below = os.path.join(directory, name), parts + (name,)
             found = status(path, len(below) in self._followed)
             if found is None:
                 continue  # a running server removes files at any time
-            is_folder = stat.S_ISDIR(found.st_mode)
+            is_directory = stat.S_ISDIR(found.st_mode)
             self._note(path, found)
-            self._count(below, found, is_folder)
-            if is_folder:
+            self._count(below, found, is_directory)
+            if is_directory:
                 self._walk(path, below)
 
     def _note(self, path, found):
@@ -184,20 +184,20 @@ class Tree(object):
             self._foreign_count += 1
             self._foreign = self._foreign or [path]
 
-    def _count(self, parts, found, is_folder):
+    def _count(self, parts, found, is_directory):
         # type: (Tuple[str, ...], os.stat_result, bool) -> None
         if parts[1:2] == (SERIES,):
             self.series += [os.path.join(*parts)] if len(parts) == 2 else []
             return
-        size = 0 if is_folder else found.st_size
+        size = 0 if is_directory else found.st_size
         self.bytes += size
         if len(parts) < 3:
             return
         top = os.path.join(*parts[:3])
         self.sizes[top] = self.sizes.get(top, 0) + size
         if len(parts) == 3:
-            self.tops.append((top, is_folder))
-        elif is_folder and parts[3:] == ("index",):
+            self.tops.append((top, is_directory))
+        elif is_directory and parts[3:] == ("index",):
             self.indexed.add(top)
         elif size:
             self.suffixes.setdefault(top, set()).add(os.path.splitext(parts[-1])[1])
@@ -226,12 +226,12 @@ def find_shards(data, wal):
     # type: (Tree, Tree) -> Tuple[List[Dict[str, Any]], List[str]]
     """Return the shards by id, and the other paths at their level, such as leftovers of influx_tsm."""
     shards, others = [], []
-    for top, is_folder in data.tops:
+    for top, is_directory in data.tops:
         database, policy, name = top.split(os.sep)
         if not name.isdigit():
             others.append(path_text(os.path.join(data.path, top)))
             continue
-        kind, index = shard_format(data, wal, top, is_folder)
+        kind, index = shard_format(data, wal, top, is_directory)
         shards.append(
             {
                 "database": path_text(database),
@@ -247,10 +247,10 @@ def find_shards(data, wal):
     return sorted(shards, key=lambda shard: shard["id"]), others
 
 
-def shard_format(data, wal, top, is_folder):
+def shard_format(data, wal, top, is_directory):
     # type: (Tree, Tree, str, bool) -> Tuple[str, Optional[str]]
     """Return a shard's format and index type. An empty directory is a tsm1 shard with any data still in the WAL."""
-    if not is_folder:
+    if not is_directory:
         return file_format(os.path.join(data.path, top)), None
     in_wal = ".wal" in wal.suffixes.get(top, ()) and ".tsm" not in data.suffixes.get(top, ())
     return "wal_only" if in_wal else "tsm1", "tsi1" if top in data.indexed else "inmem"

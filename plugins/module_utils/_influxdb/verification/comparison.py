@@ -19,7 +19,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MOST_LISTED = 100
+MAX_LISTED = 100
 """Entries of skipped and of notes; the rest is summarized."""
 
 
@@ -105,5 +105,5 @@ class Comparison(object):
 
 def _listed(sentences):
     # type: (List[str]) -> List[str]
-    more = len(sentences) - MOST_LISTED
-    return [to_native(one) for one in sentences[:MOST_LISTED]] + (["and {0} more".format(more)] if more > 0 else [])
+    more = len(sentences) - MAX_LISTED
+    return [to_native(one) for one in sentences[:MAX_LISTED]] + (["and {0} more".format(more)] if more > 0 else [])

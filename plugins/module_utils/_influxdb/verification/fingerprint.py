@@ -229,15 +229,15 @@ def _counted(found, level, parts):
     """Return the totals that the level covers."""
     if level == "points":
         counts = [(b["database"], name, sum(b["counts"][name].values())) for b in found["buckets"] for name in b["counts"]]
-        things, covered = "values", found["buckets"]
+        objects, covered = "values", found["buckets"]
     elif level == "series":
         counts = [(database, name, one[name]) for database, one in found["series"].items() for name in one]
-        things, covered = "series", found["series"]
+        objects, covered = "series", found["series"]
     else:
         return {}
     return {
         "measurements": len({count[:2] for count in counts}),
-        things: sum(count[2] for count in counts),
+        objects: sum(count[2] for count in counts),
         "buckets": parts,
         "covered": len(covered),
     }

@@ -25,7 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verifica
     describe,
     expired,
     first_rows,
-    only,
+    tag_condition,
     within_limits,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
@@ -140,7 +140,7 @@ class Contents(object):
         for row in self._first_rows(database, policy, source):
             this = (row["_name"], row["_tags"], row["time"])
             if this == last:
-                series = only(row["_tags"] or {})
+                series = tag_condition(row["_tags"] or {})
                 text = u"SELECT * FROM {0}.{1} WHERE time = {2}{3}".format(source, quote(row["_name"]), parse_time(row["time"]), series)
                 yield row["_name"], series, len(self._client.query(text, database=database))
             last = this
@@ -237,18 +237,18 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
     """
     comparable, skipped = set(), set()
     for bucket, again in zip(before["buckets"], after["buckets"]):
-        there = again["counts"]
+        present = again["counts"]
         for name, fields in sorted(bucket["counts"].items()):
-            place, names = bucket_key(bucket) + (name,), _names_of(name, there)
+            place, names = bucket_key(bucket) + (name,), _names_of(name, present)
             what = u'Database "{0}", measurement "{1}"'.format(bucket["database"], name)
             if expired(bucket, now):
                 comparison.expired_values += sum(fields.values())
-            elif blanks_hidden and u" " in name and any(there.get(name, {}).get(field, 0) < fields[field] for field in fields):
+            elif blanks_hidden and u" " in name and any(present.get(name, {}).get(field, 0) < fields[field] for field in fields):
                 skipped.add(what + u": this version cannot read a name with a space after a restart")
             else:
                 for field in sorted(fields):
-                    comparison.counts(describe(place, field), fields[field], sum(there[one].get(field, 0) for one in names))
-                if name in there:
+                    comparison.counts(describe(place, field), fields[field], sum(present[one].get(field, 0) for one in names))
+                if name in present:
                     comparable.add(place)
                 elif names and "digests" in before:
                     skipped.add(what + u": compared by count only, because versions before 0.13 misread a name with a comma")
@@ -256,15 +256,15 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
     return comparable
 
 
-def _names_of(measurement, there):
+def _names_of(measurement, present):
     # type: (str, Iterable[str]) -> List[str]
     """Return a measurement's names in a fingerprint from a version that parses names differently.
 
     After a restart, versions before 0.13 report both "a,b" and "a,c" as "a\\" (influxdata/influxdb#6496).
     """
-    if measurement in there:
+    if measurement in present:
         return [measurement]
-    return [name for name in there if measurement == _misread(name) or name == _misread(measurement)]
+    return [name for name in present if measurement == _misread(name) or name == _misread(measurement)]
 
 
 def _misread(name):

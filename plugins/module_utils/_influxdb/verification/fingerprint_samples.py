@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verifica
     Selection,
     expired,
     first_rows,
-    only,
+    tag_condition,
 )
 
 try:
@@ -48,7 +48,7 @@ def sampled(client, sample, until):
     """Return the sample with a checksum of its series' first values."""
     digest = hashlib.sha256()
     selection = Selection.of(sample, sample["measurement"], parse_time(until))
-    text = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), only(sample["tags"]), SAMPLED)
+    text = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), tag_condition(sample["tags"]), SAMPLED)
     for row in client.stream(text, database=sample["database"]):
         # A field that only other series have is null.
         digest.update(to_bytes(json.dumps({name: row[name] for name in row if row[name] is not None}, sort_keys=True)))

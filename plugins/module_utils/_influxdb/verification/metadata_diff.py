@@ -28,11 +28,11 @@ def metadata_differences(before, after):
     """Return a sentence for each database, policy, continuous query, subscription, user or privilege that is gone or changed."""
     was, now = _flat(before), _flat(after)
     found = []
-    for thing in sorted(was):
-        if thing not in now:
-            found.append(u"{0} is gone".format(thing))
+    for label in sorted(was):
+        if label not in now:
+            found.append(u"{0} is gone".format(label))
         else:
-            found.extend(_changes(thing, was[thing], now[thing]))
+            found.extend(_changes(label, was[label], now[label]))
     return [to_native(sentence) for sentence in found]
 
 
@@ -47,7 +47,7 @@ def metadata_additions(before, after):
             found.append(u'Admin privilege of user "{0}"'.format(user["name"]))
         for database, privilege in sorted(_privileges(user["grants"]) - _privileges(was["grants"])):
             found.append(u'{0} privilege of user "{1}" on database "{2}"'.format(privilege, user["name"], database))
-    return [to_native(thing) for thing in found]
+    return [to_native(label) for label in found]
 
 
 def _privileges(grants):
@@ -55,10 +55,10 @@ def _privileges(grants):
     return {(database, one) for database, grant in grants.items() for one in PRIVILEGES.get(grant, (grant,))}
 
 
-def _changes(thing, was, now):
+def _changes(label, was, now):
     # type: (str, Dict[str, Any], Dict[str, Any]) -> List[str]
     return [
-        u"{0}: {1} was {2}, is {3}".format(thing, key, _shown(was[key]), _shown(now[key]))
+        u"{0}: {1} was {2}, is {3}".format(label, key, _shown(was[key]), _shown(now[key]))
         for key in sorted(was)
         if not _preserved(key, was[key], now.get(key))
     ]
@@ -85,10 +85,10 @@ def _shown(value):
 def _flat(metadata):
     # type: (Dict[str, Any]) -> Dict[str, Dict[str, Any]]
     """Return the properties of each object by its display name."""
-    things = {}  # type: Dict[str, Dict[str, Any]]
+    objects = {}  # type: Dict[str, Dict[str, Any]]
     for database in metadata["databases"]:
         name = database["name"]
-        things[u'Database "{0}"'.format(name)] = {}
+        objects[u'Database "{0}"'.format(name)] = {}
         for kind, items in (
             (u"Retention policy", database["retention_policies"]),
             (u"Continuous query", database["continuous_queries"]),
@@ -96,10 +96,10 @@ def _flat(metadata):
         ):
             for item in items:
                 path = u" of policy ".join(u'"{0}"'.format(item[key]) for key in ("name", "policy") if key in item)
-                things[u'{0} {1} of database "{2}"'.format(kind, path, name)] = _properties(item)
+                objects[u'{0} {1} of database "{2}"'.format(kind, path, name)] = _properties(item)
     for user in metadata["users"]:
-        things[u'User "{0}"'.format(user["name"])] = _properties(user)
-    return things
+        objects[u'User "{0}"'.format(user["name"])] = _properties(user)
+    return objects
 
 
 def _properties(item):

@@ -78,7 +78,7 @@ class Selection(collections.namedtuple("Selection", ["database", "policy", "meas
         return text.format(what, self.source, self.start // 1000, self.end // 1000, self.condition())
 
 
-def only(tags):
+def tag_condition(tags):
     # type: (Dict[str, str]) -> str
     """Return the continuation of a WHERE clause that selects the series with these tags."""
     return u"".join(u" AND {0} = {1}".format(quote(tag), literal(tags[tag])) for tag in sorted(tags))

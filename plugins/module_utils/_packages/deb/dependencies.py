@@ -24,11 +24,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 # dpkg checks Depends only after unpacking, so the test package declares it as Pre-Depends.
-ASKED = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
+TESTED_RELATIONS = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
 # The force options make dpkg report all problems instead of the first. A dry run still changes nothing.
 DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
 # dpkg would log a dry run as an installation.
-ONLY_ASK = ["--dry-run", "--log=/dev/null"]
+NO_LOG_DRY_RUN = ["--dry-run", "--log=/dev/null"]
 
 DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
 
@@ -57,14 +57,14 @@ def unmet(package, without, run):
             control.write(u"" + control_of(package))
         os.chmod(directory, 0o755)
         built = run(["dpkg-deb", "-b", directory, directory + ".deb"])
-        answer = run(DRY_RUN + ONLY_ASK + ["--install", directory + ".deb"]) if built.rc == 0 else built
+        result = run(DRY_RUN + NO_LOG_DRY_RUN + ["--install", directory + ".deb"]) if built.rc == 0 else built
     finally:
         shutil.rmtree(directory)
         if os.path.exists(directory + ".deb"):
             os.remove(directory + ".deb")
-    problems = problems_in(answer.out + answer.err, package["name"])
-    if answer.rc != 0 and not problems:
-        problems = [{"relation": "", "found": failure_text(answer)}]
+    problems = problems_in(result.out + result.err, package["name"])
+    if result.rc != 0 and not problems:
+        problems = [{"relation": "", "found": failure_text(result)}]
     return [one for one in problems if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))]
 
 
@@ -72,7 +72,7 @@ def control_of(package):
     # type: (Dict[str, Any]) -> str
     """Return the control file of an empty package with the same relations."""
     fields = collections.OrderedDict()  # type: Dict[str, List[str]]
-    for field, shown in ASKED:
+    for field, shown in TESTED_RELATIONS:
         if package["relations"].get(field):
             fields.setdefault(shown, []).append(package["relations"][field])
     lines = ["Package: " + package["name"], "Version: " + package["version"], "Architecture: " + package["arch"]]
@@ -121,5 +121,5 @@ def _owner(name, files, run):
     # type: (str, List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Describe a conflicting package. needed: why dpkg would refuse to remove it, or ""."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
-    removal = run(["dpkg"] + ONLY_ASK + ["--remove", name])
+    removal = run(["dpkg"] + NO_LOG_DRY_RUN + ["--remove", name])
     return {"name": name, "version": version, "files": files, "needed": failure_text(removal) if removal.rc else ""}

@@ -125,6 +125,6 @@ class Dpkg(PackageManager):
     def remove(self, names):
         # type: (List[str]) -> None
         """Remove the packages if they are installed, keeping their configuration."""
-        there = [name for name in names if self.installed(name).version]
-        if there:
-            self._change(["dpkg", "--remove"] + there, "remove", there)
+        present = [name for name in names if self.installed(name).version]
+        if present:
+            self._change(["dpkg", "--remove"] + present, "remove", present)

@@ -54,10 +54,10 @@ class Debs(object):
     def fields(self, path):
         # type: (str) -> Dict[str, str]
         """Return name, version and arch of a package."""
-        answer = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
-        if answer.rc != 0:
-            raise FleetError("{0} is not a readable package: {1}".format(path, answer.err.strip()))
-        fields = dict(line.split(": ", 1) for line in answer.out.splitlines() if ": " in line)
+        result = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
+        if result.rc != 0:
+            raise FleetError("{0} is not a readable package: {1}".format(path, result.err.strip()))
+        fields = dict(line.split(": ", 1) for line in result.out.splitlines() if ": " in line)
         names = {"name": "Package", "version": "Version", "arch": "Architecture"}
         return {key: fields.get(name, "") for key, name in names.items()}
 
@@ -114,10 +114,10 @@ class Debs(object):
         # type: (str, str, str) -> str
         """Download a version and return its path."""
         package = "{0}={1}".format(name, version)
-        answer = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
+        result = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
         found = glob.glob(os.path.join(directory, "*.deb"))
-        if answer.rc != 0 or len(found) != 1:
-            raise FleetError("apt-get download {0} failed: {1}".format(package, answer.err.strip()))
+        if result.rc != 0 or len(found) != 1:
+            raise FleetError("apt-get download {0} failed: {1}".format(package, result.err.strip()))
         return found[0]
 
     # Rebuilding
@@ -158,9 +158,9 @@ class Debs(object):
         os.chmod(tree, 0o755)
         self._control(name, tree, [path for path, _source in files])
         # Every dpkg reads gzip. The fastest level limits the load on a serving node.
-        answer = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
-        if answer.rc != 0:
-            raise FleetError("dpkg-deb could not build the package: {0}".format(answer.err.strip()))
+        result = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
+        if result.rc != 0:
+            raise FleetError("dpkg-deb could not build the package: {0}".format(result.err.strip()))
         return package
 
     def _held(self, name):
@@ -212,13 +212,13 @@ def copy_tree(files, tree):
 
     A directory that is a symbolic link on this machine (/lib on a merged /usr) but has files below it is a directory in the package.
     """
-    folders = {os.path.dirname(path) for path, _source in files}
+    directories = {os.path.dirname(path) for path, _source in files}
     linked = {}  # type: Dict[Tuple[int, int], str]
     for path, source in files:
         copy = tree + path
         if not os.path.isdir(os.path.dirname(copy)):  # deleted together with a configuration file
             os.makedirs(os.path.dirname(copy), 0o755)
-        found = os.stat(source) if path in folders else os.lstat(source)
+        found = os.stat(source) if path in directories else os.lstat(source)
         inode = (found.st_dev, found.st_ino)
         if inode in linked:
             os.link(linked[inode], copy)

@@ -60,7 +60,7 @@ class RpmConffiles(Conffiles):
         found = []
         for path in packages:
             try:
-                about = rpm_file.read_about(path)
+                about = rpm_file.read_metadata(path)
             except FleetError:  # a damaged package is no evidence
                 continue
             rows = zip(about.paths, about.header.get("FILEDIGESTS", []), about.header.get("FILELINKTOS", []))
@@ -122,5 +122,5 @@ def _header(record):
 
 
 def _about(record):
-    # type: (str) -> rpm_file.About
-    return rpm_file.About(rpm_file.parse_header(_header(record)))
+    # type: (str) -> rpm_file.Metadata
+    return rpm_file.Metadata(rpm_file.parse_header(_header(record)))

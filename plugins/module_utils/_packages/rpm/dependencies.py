@@ -31,9 +31,9 @@ OTHER_NAMES = {"shadow-utils": "shadow"}
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Return status, unmet, displaced and diverted for node_install_info. With rpm, the last two are always empty."""
-    there = run(["rpm", "-q", package["name"]])
+    present = run(["rpm", "-q", package["name"]])
     return {
-        "status": ", ".join(there.out.split()) if there.rc == 0 else "",
+        "status": ", ".join(present.out.split()) if present.rc == 0 else "",
         "unmet": unmet(package, run) + shared(package, run),
         "displaced": [],
         "diverted": [],
@@ -51,13 +51,13 @@ def unmet(package, run):
         header = dict(rpm_file.relation_tags(package["relations"]), NAME=package["name"], ARCH=package["arch"])
         header.update(VERSION=version, RELEASE=release)
         rpm_file.write(path, dict(header, EPOCH=[int(epoch)]) if epoch else header, [])
-        answer = run(TEST + [path])
+        result = run(TEST + [path])
     finally:
         shutil.rmtree(directory)
-    text = answer.out + answer.err
+    text = result.out + result.err
     found = [one for one in map(problem, text.splitlines()) if one]
-    if answer.rc != 0 and not found:
-        found = [{"relation": "", "found": failure_text(answer)}]
+    if result.rc != 0 and not found:
+        found = [{"relation": "", "found": failure_text(result)}]
     return [one for one in found if not _is_met(one["relation"].rpartition(" ")[2], package, run)]
 
 
@@ -85,10 +85,10 @@ def _is_met(name, package, run):
 def shared(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
     """Return the other packages that own files of this one, which rpm does not overwrite."""
-    there = [path for path in package["files"] if os.path.isfile(path)]
-    names = set(run(["rpm", "-qf", "--qf", "%{NAME}\n"] + there).out.splitlines()) if there else set()
+    present = [path for path in package["files"] if os.path.isfile(path)]
+    names = set(run(["rpm", "-qf", "--qf", "%{NAME}\n"] + present).out.splitlines()) if present else set()
     others = sorted(name for name in names if name != package["name"] and " " not in name)
-    held = [(name, sorted(set(run(["rpm", "-ql", name]).out.splitlines()) & set(there))) for name in others]
+    held = [(name, sorted(set(run(["rpm", "-ql", name]).out.splitlines()) & set(present))) for name in others]
     return [
         {"relation": "conflicts with " + name, "found": "{0} has {1}".format(name, ", ".join(files[:3]))} for name, files in held if files
     ]

@@ -53,8 +53,8 @@ class Rpm(PackageManager):
     def installed(self, name):
         # type: (str) -> Installed
         """A failed script of the old package leaves both versions in the database. The files belong to the new one."""
-        there = self._versions(name)
-        return Installed(there[-1] if there else "", len(there) < 2)
+        present = self._versions(name)
+        return Installed(present[-1] if present else "", len(present) < 2)
 
     def conffiles(self, root=""):
         # type: (str) -> WritableRpmConffiles
@@ -63,21 +63,21 @@ class Rpm(PackageManager):
 
     def fields(self, path):
         # type: (str) -> Fields
-        about = rpm_file.read_about(path)
+        about = rpm_file.read_metadata(path)
         return Fields(about.name, about.version)
 
     def changed_at(self, name):
         # type: (str) -> float
         """Return the Unix time of the installation, or 0.0 if the package is not installed."""
-        told = self._ask("%{INSTALLTIME}\n", name)
-        return max([float(line) for line in told if line.isdigit()] or [0.0])
+        reported = self._query("%{INSTALLTIME}\n", name)
+        return max([float(line) for line in reported if line.isdigit()] or [0.0])
 
     def brought(self, name, path):
         # type: (str, str) -> bool
         """Return whether a file's content is that of a packaged file. In FIPS mode, files with MD5 digests count as edited."""
         with io.open(path, "rb") as source:
             content = source.read()
-        known = self._ask("[%{FILEDIGESTS}\n]", name)
+        known = self._query("[%{FILEDIGESTS}\n]", name)
         try:
             return hashlib.sha256(content).hexdigest() in known or hashlib.md5(content).hexdigest() in known
         except ValueError:
@@ -86,16 +86,16 @@ class Rpm(PackageManager):
     def starts_service(self, path):
         # type: (str) -> bool
         """Return whether the installation starts or restarts the service. The old package's script runs last."""
-        about = rpm_file.read_about(path)
+        about = rpm_file.read_metadata(path)
         new = [about.header.get(tag, "") for tag in ("PRETRANS", "PREIN", "POSTIN", "POSTTRANS")]
-        old = self._ask("%{PREUN}\n%{POSTUN}\n", about.name)
+        old = self._query("%{PREUN}\n%{POSTUN}\n", about.name)
         return any(RESTART.search(line) for script in new for line in script.splitlines()) or any(map(RESTART.search, old))
 
     def install(self, *paths):
         # type: (*str) -> None
         """Install the files."""
         for path in paths:
-            self._forget_all_but_one(self.fields(path).name)
+            self._remove_stale_versions(self.fields(path).name)
         text = self._change(INSTALL + list(paths), "install", paths)
         failed = FAILED_SCRIPT.search(text)
         if failed:
@@ -104,11 +104,11 @@ class Rpm(PackageManager):
     def remove(self, names):
         # type: (List[str]) -> None
         """Remove the packages if they are installed."""
-        there = [name for name in names if self._versions(name)]
-        if there:
-            self._change(["rpm", "-e"] + there, "remove", there)
+        present = [name for name in names if self._versions(name)]
+        if present:
+            self._change(["rpm", "-e"] + present, "remove", present)
 
-    def _forget_all_but_one(self, name):
+    def _remove_stale_versions(self, name):
         # type: (str) -> None
         """Remove stale versions from the database; the files on disk belong to the last one."""
         others = ["{0}-{1}".format(name, version.rpartition(":")[2]) for version in self._versions(name)[:-1]]
@@ -118,10 +118,10 @@ class Rpm(PackageManager):
     def _versions(self, name):
         # type: (str) -> List[str]
         """Return the versions on record, in the order of their installation."""
-        rows = [line.split("\t") for line in self._ask("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name)]
+        rows = [line.split("\t") for line in self._query("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name)]
         return [row[1] for row in sorted(rows, key=lambda row: int(row[0]))]
 
-    def _ask(self, query, name):
+    def _query(self, query, name):
         # type: (str, str) -> List[str]
-        answer = self._run(["rpm", "-q", "--qf", query, name])
-        return answer.out.splitlines() if answer.rc == 0 else []
+        result = self._run(["rpm", "-q", "--qf", query, name])
+        return result.out.splitlines() if result.rc == 0 else []

@@ -35,10 +35,10 @@ COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDO
 """The header tags that a rebuilt package inherits."""
 DOWNLOADS = (
     # dnf and yum need their download plugins.
-    ["dnf", "-q", "download", "--destdir={folder}", "{package}"],
-    ["yumdownloader", "-q", "--destdir={folder}", "{package}"],
-    ["yum", "-q", "-y", "install", "--downloadonly", "--downloaddir={folder}", "{package}"],
-    ["zypper", "-q", "-n", "--pkg-cache-dir={folder}", "install", "--oldpackage", "--download-only", "{name}={version}"],
+    ["dnf", "-q", "download", "--destdir={directory}", "{package}"],
+    ["yumdownloader", "-q", "--destdir={directory}", "{package}"],
+    ["yum", "-q", "-y", "install", "--downloadonly", "--downloaddir={directory}", "{package}"],
+    ["zypper", "-q", "-n", "--pkg-cache-dir={directory}", "install", "--oldpackage", "--download-only", "{name}={version}"],
 )
 
 
@@ -61,7 +61,7 @@ class Rpms(object):
     def fields(self, path):
         # type: (str) -> Dict[str, str]
         """Return name, version and arch of a package."""
-        about = rpm_file.read_about(path)
+        about = rpm_file.read_metadata(path)
         return {"name": about.name, "version": about.version, "arch": about.arch}
 
     def file_name(self, record):
@@ -85,11 +85,11 @@ class Rpms(object):
             found.update(dict.fromkeys(names, digest.hexdigest()))
         return found
 
-    def unpack(self, path, folder):
+    def unpack(self, path, directory):
         # type: (str, str) -> None
         """Unpack a package's files below a directory, with root as their owner."""
         for entry in self._entries(path):
-            target = folder + entry.path
+            target = directory + entry.path
             above = target if stat.S_ISDIR(entry.mode) else os.path.dirname(target)
             if not os.path.isdir(above):
                 os.makedirs(above)
@@ -103,7 +103,7 @@ class Rpms(object):
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
         """Return installed_size in bytes, relations, files and conffiles."""
-        about = rpm_file.read_about(path)
+        about = rpm_file.read_metadata(path)
         wanted = (entry for entry in self._entries(path) if entry.path in about.conffiles)
         texts = {entry.path: entry.content.read().decode("utf-8", "replace") for entry in wanted}
         return {"installed_size": about.installed_size, "relations": about.relations, "files": about.files, "conffiles": texts}
@@ -133,7 +133,7 @@ class Rpms(object):
     def cached(self, name):
         # type: (str) -> List[str]
         """Return the package's files in the yum, dnf or zypper cache, which is usually empty."""
-        found = [os.path.join(folder, one) for top in self._caches for folder, _folders, files in os.walk(top) for one in files]
+        found = [os.path.join(directory, one) for top in self._caches for directory, _directories, files in os.walk(top) for one in files]
         return sorted((path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True)
 
     def offered(self, name):
@@ -145,23 +145,25 @@ class Rpms(object):
             ["yum", "-q", "list", "available", "--showduplicates", name],
             ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package", name],
         ):
-            answer = self.run(argv)
-            if answer.rc != 127:
-                return versions(answer.out, name)
+            result = self.run(argv)
+            if result.rc != 127:
+                return versions(result.out, name)
         return []
 
-    def download(self, name, version, folder):
+    def download(self, name, version, directory):
         # type: (str, str, str) -> str
         """Download a version and return its path."""
         why = "dnf, yum and zypper are all missing"
-        names = {"folder": folder, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
+        names = {"directory": directory, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
         for argv in DOWNLOADS:
-            answer = self.run([word.format(**names) for word in argv])
-            found = [path for top in (folder, folder + "/*", folder + "/*/*") for path in glob.glob(os.path.join(top, name + "-*.rpm"))]
-            if answer.rc == 0 and len(found) == 1:
+            result = self.run([word.format(**names) for word in argv])
+            found = [
+                path for top in (directory, directory + "/*", directory + "/*/*") for path in glob.glob(os.path.join(top, name + "-*.rpm"))
+            ]
+            if result.rc == 0 and len(found) == 1:
                 return found[0]
-            if answer.rc != 127:
-                why = "{0}: {1}".format(argv[0], (answer.err or answer.out).strip())
+            if result.rc != 127:
+                why = "{0}: {1}".format(argv[0], (result.err or result.out).strip())
         raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, why))
 
     # Rebuilding
@@ -184,13 +186,13 @@ class Rpms(object):
             raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
         return [(path, self.root + path) for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
 
-    def build(self, name, files, folder):
+    def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
         """Rebuild an installed package with its scripts, and return its path in directory."""
-        sources, package = dict(files), os.path.join(folder, "package.rpm")
-        told = {tag: self._ask(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
-        header = {tag: value for tag, value in told.items() if value}  # type: Dict[str, Any]
-        epoch = self._ask(name, "%|EPOCH?{%{EPOCH}}|")
+        sources, package = dict(files), os.path.join(directory, "package.rpm")
+        reported = {tag: self._query(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
+        header = {tag: value for tag, value in reported.items() if value}  # type: Dict[str, Any]
+        epoch = self._query(name, "%|EPOCH?{%{EPOCH}}|")
         if epoch:
             header["EPOCH"] = [int(epoch)]
         for tag in [script + "PROG" for script in rpm_file.SCRIPTS]:
@@ -230,10 +232,10 @@ class Rpms(object):
         # type: (str, *str) -> List[List[str]]
         """Return parallel header arrays as rows."""
         query = "[{0}\n]".format("\t".join("%{" + tag + "}" for tag in tags))
-        rows = [line.split("\t") for line in self._ask(name, query).splitlines()]
+        rows = [line.split("\t") for line in self._query(name, query).splitlines()]
         return [["" if cell == NONE else cell for cell in row] for row in rows if row[0] not in ("", NONE)]
 
-    def _ask(self, name, query):
+    def _query(self, name, query):
         # type: (str, str) -> str
         return self.run(["rpm", "-q", "--qf", query, name]).out
 

@@ -119,9 +119,9 @@ BUILD_HOST = "dbfleet.invalid"
 
 RELATIONS = (("Requires", "REQUIRE"), ("Provides", "PROVIDE"), ("Conflicts", "CONFLICT"), ("Obsoletes", "OBSOLETE"))
 LESS, GREATER, EQUAL = 2, 4, 8
-OF_RPM = 1 << 24
+RPMLIB = 1 << 24
 """Marks an rpmlib() dependency, which names a feature of rpm itself."""
-DEMANDED = (("CompressedFileNames", "3.0.4-1"), ("FileDigests", "4.6.0-1"), ("PayloadFilesHavePrefix", "4.0-1"))
+REQUIRED_FEATURES = (("CompressedFileNames", "3.0.4-1"), ("FileDigests", "4.6.0-1"), ("PayloadFilesHavePrefix", "4.0-1"))
 """The rpm features that packages written here need."""
 
 CPIO, LARGE_CPIO = b"07070", b"07070X"
@@ -214,7 +214,7 @@ def _value(store, kind, offset, number):
     return store[offset : offset + number]
 
 
-class About(object):
+class Metadata(object):
     """A package's metadata, read from its header."""
 
     def __init__(self, header):
@@ -225,8 +225,8 @@ class About(object):
         self.version = "{0}{1}-{2}".format(epoch, header["VERSION"], header["RELEASE"])
         self.installed_size = header.get("LONGSIZE", header.get("SIZE", [0]))[0]
         self.relations = {field: text for field, text in ((name, _relations(header, tag)) for name, tag in RELATIONS) if text}
-        folders = header.get("DIRNAMES", [])
-        self.paths = [folders[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))]
+        directories = header.get("DIRNAMES", [])
+        self.paths = [directories[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))]
         known = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
         self.files = [path for path, mode, _flags in known if not stat.S_ISDIR(mode)]
         self.conffiles = [path for path, mode, flags in known if stat.S_ISREG(mode) and flags & CONFIG and not flags & GHOST]
@@ -236,7 +236,7 @@ def _relations(header, tag):
     # type: (Dict[str, Any], str) -> str
     """Format relations as in a spec file, without rpmlib() and config()."""
     columns = [header.get(tag + part, []) for part in ("NAME", "FLAGS", "VERSION")]
-    rows = [row for row in zip(*columns) if not row[1] & OF_RPM and not row[0].startswith(("rpmlib(", "config("))]
+    rows = [row for row in zip(*columns) if not row[1] & RPMLIB and not row[0].startswith(("rpmlib(", "config("))]
     return ", ".join(" ".join([name] + ([_sign(flags), version] if version else [])) for name, flags, version in rows)
 
 
@@ -245,12 +245,12 @@ def _sign(flags):
     return "".join(sign for bit, sign in ((LESS, "<"), (GREATER, ">"), (EQUAL, "=")) if flags & bit)
 
 
-def read_about(path):
-    # type: (str) -> About
+def read_metadata(path):
+    # type: (str) -> Metadata
     """Return the metadata of a package file."""
     try:
         with io.open(path, "rb") as stream:
-            return About(read_headers(stream)[1])
+            return Metadata(read_headers(stream)[1])
     except (ValueError, KeyError) as error:
         raise FleetError("{0} is not a readable rpm package: {1}".format(path, error), remedy="get the package again")
 
@@ -350,9 +350,9 @@ def relation_tags(relations):
 def _common(header):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Add the mandatory tags."""
-    names = header.get("REQUIRENAME", []) + ["rpmlib({0})".format(name) for name, _version in DEMANDED]
-    flags = header.get("REQUIREFLAGS", []) + [OF_RPM | LESS | EQUAL] * len(DEMANDED)
-    versions = header.get("REQUIREVERSION", []) + [version for _name, version in DEMANDED]
+    names = header.get("REQUIRENAME", []) + ["rpmlib({0})".format(name) for name, _version in REQUIRED_FEATURES]
+    flags = header.get("REQUIREFLAGS", []) + [RPMLIB | LESS | EQUAL] * len(REQUIRED_FEATURES)
+    versions = header.get("REQUIREVERSION", []) + [version for _name, version in REQUIRED_FEATURES]
     common = {"SUMMARY": header["NAME"], "DESCRIPTION": "", "LICENSE": "", "GROUP": "", "OS": "linux", "RPMVERSION": "4.8.0"}
     common.update(BUILDHOST=BUILD_HOST, BUILDTIME=[int(time.time())], SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header))
     common.update(header, REQUIRENAME=names, REQUIREFLAGS=flags, REQUIREVERSION=versions)
@@ -364,7 +364,7 @@ def _write_archive(path, files):
     """Write the archive, and return the packed files and the uncompressed size."""
     done = []
     with open(path, "wb") as raw, gzip.GzipFile("", "wb", 1, raw, 0) as packed:  # the fastest level, because the node is serving
-        counted = _Counted(packed)
+        counted = _CountingStream(packed)
         for number, one in enumerate(sorted(files), 1):
             found = os.lstat(one.source)
             link = os.readlink(one.source) if stat.S_ISLNK(found.st_mode) else ""
@@ -379,7 +379,7 @@ def _write_archive(path, files):
     return done, counted.size
 
 
-class _Counted(object):
+class _CountingStream(object):
     """A stream that counts the bytes written."""
 
     def __init__(self, stream):
@@ -394,7 +394,7 @@ class _Counted(object):
 
 
 def _write_content(target, path, size):
-    # type: (_Counted, str, int) -> str
+    # type: (_CountingStream, str, int) -> str
     """Write exactly size bytes of a file, and return their SHA-256."""
     digest, left = hashlib.sha256(), size
     with open(path, "rb") as source:
@@ -421,7 +421,7 @@ def _file_tags(packed):
     if not packed:
         return {"SIZE": [0]}
     above = [os.path.dirname(one.file.path).rstrip("/") + "/" for one in packed]
-    folders = sorted(set(above))
+    directories = sorted(set(above))
     return {
         "SIZE": [sum(one.size for one in packed if stat.S_ISREG(one.status.st_mode))],
         "FILESIZES": [4096 if stat.S_ISDIR(one.status.st_mode) else one.size for one in packed],
@@ -437,9 +437,9 @@ def _file_tags(packed):
         "FILEDEVICES": [1] * len(packed),
         "FILEINODES": [one.inode for one in packed],
         "FILELANGS": [one.file.language for one in packed],
-        "DIRINDEXES": [folders.index(directory) for directory in above],
+        "DIRINDEXES": [directories.index(directory) for directory in above],
         "BASENAMES": [os.path.basename(one.file.path) for one in packed],
-        "DIRNAMES": folders,
+        "DIRNAMES": directories,
         "FILEDIGESTALGO": [SHA256],
     }
 

@@ -113,7 +113,7 @@ def test_no_secret_is_returned() -> None:
     assert result["diff"]["after"] == MERGED.replace('"hunter2"', "***")
 
 
-def test_the_result_says_what_became_of_the_settings() -> None:
+def test_result_lists_the_changed_settings() -> None:
     result = Node({PATH: OLD.encode() + b"[admin]\nenabled = true\n"}).merge()
     assert {"key": "[http] auth-enabled", "value": True} in result["carried"]
     assert [one["key"] for one in result["dropped"]] == ["[admin] enabled"]
@@ -143,21 +143,21 @@ def test_the_result_says_what_became_of_the_settings() -> None:
         ({PATH: b""}, {"dest": "/full/x"}, {}, "/full/x cannot be written: no space"),
     ],
 )
-def test_what_stops_the_merge(
+def test_merge_errors(
     files: dict[str, bytes], options: dict[str, Any], answers: dict[str, Result], message: str
 ) -> None:
     with pytest.raises(FleetError, match=message):
         Node(files, False, **answers).merge(**options)
 
 
-def test_a_program_that_quotes_a_secret_is_not_passed_on() -> None:
+def test_secrets_in_influxd_output_are_masked() -> None:
     node = Node({PATH: b""}, old=Result(1, "", 'near shared-secret = "hunter2"'))
     with pytest.raises(FleetError, match="near shared-secret") as caught:
         node.merge(program="/old/influxd")
     assert "hunter2" not in str(caught.value)
 
 
-def test_programs_run_in_an_environment_of_their_own() -> None:
+def test_influxd_runs_in_a_clean_environment() -> None:
     assert influxdb_config.command(["/a b", "config"]) == (
         "env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C HOME=/root USER=root"
         " INFLUXDB_ADMIN_ENABLED=false INFLUXDB_META_DIR=/var/lib/influxdb/meta INFLUXDB_DATA_DIR=/var/lib/influxdb/data"
@@ -166,7 +166,7 @@ def test_programs_run_in_an_environment_of_their_own() -> None:
     assert influxdb_config.command(["a"], quiet=True).endswith(" a 2>&1 >/dev/null")
 
 
-def test_a_mistake_fails_the_task(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_error_fails_the_task(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ActionBase, "run", lambda *_: {})
     monkeypatch.setattr(Node, "validate_argument_spec", lambda *_, **__: (None, {"path": PATH}), raising=False)
     with pytest.raises(AnsibleActionFail, match="file not found"):

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT, Follower, words
+from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT, Follower, format_progress
 
 MIB = 1 << 20
 LOST = AnsibleConnectionFailure("lost")
@@ -96,7 +96,7 @@ class Node:
         ).follow()
 
 
-def test_it_is_asked_until_the_end_and_told_as_one() -> None:
+def test_polls_until_finished_and_combines_the_results() -> None:
     node = Node([late(1, started=True), late(1, 1), late(2, 1), over(2)])
     assert node.follow() == {
         "changed": True,
@@ -118,19 +118,19 @@ def test_a_line_for_every_shard_that_is_done() -> None:
     ]
 
 
-def test_what_was_marked_before_is_no_speed() -> None:
+def test_speed_excludes_previously_marked_shards() -> None:
     node = Node([late(2, 2), late(3, 2), over(3)])
     result = node.follow()
     assert node.said[0] == "2/4 shards, 4.0 of 8.0 MiB"
     assert (result["progress"]["bytes_before"], result["progress"]["bytes_per_second"]) == (4 * MIB, 4 * MIB // 60)
 
 
-def test_an_end_between_two_calls_is_a_change_all_the_same() -> None:
+def test_finishing_between_calls_reports_a_change() -> None:
     result = Node([late(3, started=True), over(4, changed=False)]).follow()
     assert (result["changed"], result["started"]) == (True, True)
 
 
-def test_what_is_proved_is_left_alone() -> None:
+def test_a_verified_migration_is_unchanged() -> None:
     node = Node([over(4, changed=False)])
     result = node.follow()
     assert (result["changed"], result["started"], len(node.asked)) == (False, None, 1)
@@ -142,7 +142,7 @@ def test_nothing_is_shown_where_there_are_no_shards() -> None:
     assert node.follow()["progress"]["seconds_left"] == 0 and node.said == []
 
 
-def test_the_limit_is_that_of_the_whole() -> None:
+def test_the_limit_spans_all_calls() -> None:
     node = Node([late(1, started=True), late(2, 1)])
     result = node.follow(limit=50)
     assert [limit for limit, _start in node.asked] == [20.0, 20.0, 10.0] and node.time == 50.0
@@ -151,19 +151,19 @@ def test_the_limit_is_that_of_the_whole() -> None:
     assert "exception" not in result
 
 
-def test_a_limit_of_nothing_is_one_call() -> None:
+def test_limit_zero_makes_one_call() -> None:
     node = Node([late(0, started=True)])
     assert node.follow(limit=0)["reason"] == "limit" and node.asked == [(0.0, True)]
 
 
-def test_answers_that_come_too_early_are_not_asked_for_in_a_loop() -> None:
+def test_early_responses_cause_no_busy_loop() -> None:
     node = Node([late(0)] * 10 + [over(0)], seconds=0.0)
     node.follow()
     assert node.time == 10.0
 
 
 @pytest.mark.parametrize("reason", ["interrupted", "unmarked", "log-errors", "server"])
-def test_other_failures_are_the_end_and_tell_of_the_whole(reason: str) -> None:
+def test_other_failures_stop_polling_and_report_totals(reason: str) -> None:
     node = Node([late(1, started=True), late(2, 1, reason=reason, msg="as it is", lines=["line"])])
     result = node.follow()
     assert (result["reason"], result["msg"], result["lines"]) == (reason, "as it is", ["line"])
@@ -174,13 +174,13 @@ def test_a_refusal_is_returned_as_it_is() -> None:
     assert Node([REFUSED]).follow() == REFUSED
 
 
-def test_nothing_is_started_where_the_user_says_so() -> None:
+def test_start_false_starts_nothing() -> None:
     node = Node([late(1), over(1)])
     node.follow(start=False)
     assert node.asked == [(20.0, False), (20.0, False)]
 
 
-def test_a_lost_connection_is_borne() -> None:
+def test_reconnects_after_a_lost_connection() -> None:
     node = Node([late(1, started=True), LOST, LOST, LOST, over(1)])
     result = node.follow()
     assert (result["started"], result["seconds"]) == (True, 20 + 1 + 2 + 4 + 20.0) and node.resets == 3
@@ -188,26 +188,26 @@ def test_a_lost_connection_is_borne() -> None:
     assert [start for _limit, start in node.asked] == [True, False, False, False, False]
 
 
-def test_a_connection_that_is_lost_before_the_first_answer_may_have_started_nothing() -> None:
+def test_a_connection_that_is_lost_before_the_first_response_may_have_started_nothing() -> None:
     node = Node([LOST, late(0, started=True), over(0)])
     node.follow()
     assert [start for _limit, start in node.asked] == [True, True, False]
 
 
-def test_a_node_that_stays_away_is_unreachable() -> None:
+def test_a_node_that_stays_down_is_unreachable() -> None:
     node = Node([late(1), LOST])
     with pytest.raises(AnsibleConnectionFailure):
         node.follow(reconnect_timeout=60)
     assert node.time == 80.0
 
 
-def test_a_node_that_comes_back_after_the_limit_is_asked_without_waiting() -> None:
+def test_a_node_that_comes_back_after_the_limit_is_queried_without_waiting() -> None:
     node = Node([late(1), LOST, LOST, LOST, late(2)])
     assert node.follow(limit=22)["msg"].startswith("After 22 seconds 2 of 4")
     assert node.asked[-1] == (0.0, False)
 
 
-def test_a_reset_that_fails_is_no_further_problem() -> None:
+def test_a_failed_connection_reset_is_ignored() -> None:
     node = Node([LOST, over(0)])
 
     def reset() -> None:
@@ -217,7 +217,7 @@ def test_a_reset_that_fails_is_no_further_problem() -> None:
     assert node.follow()["progress"]["shards_done"] == 4
 
 
-def test_a_module_that_was_killed_is_called_again_but_not_for_ever() -> None:
+def test_a_module_that_was_killed_is_called_again_but_not_forever() -> None:
     assert Node([KILLED, KILLED, over(0)]).follow()["changed"] is True
     node = Node([KILLED])
     assert node.follow() == KILLED and len(node.asked) == 3
@@ -231,7 +231,7 @@ def test_a_module_that_was_killed_is_called_again_but_not_for_ever() -> None:
         pytest.param([late(0), LOST], 30.0, 5, id="while the node is away"),
     ],
 )
-def test_nothing_is_asked_for_a_playbook_that_was_ended(answers: list[Any], killed_at: float, asked: int) -> None:
+def test_polling_stops_when_the_playbook_exits(answers: list[Any], killed_at: float, asked: int) -> None:
     node = Node(answers)
     node.killed_at = killed_at
     with pytest.raises(AnsibleActionFail, match="ended"):
@@ -248,6 +248,9 @@ def test_nothing_is_asked_for_a_playbook_that_was_ended(answers: list[Any], kill
         (5 << 30, 512 * MIB, 20 * MIB, "2/4 shards, 0.5 of 5.0 GiB, 20 MiB/s, about 4 min left"),
     ],
 )
-def test_sizes_are_in_the_unit_of_the_whole(total: int, done: int, rate: int, expected: str) -> None:
+def test_sizes_use_the_unit_of_the_total(total: int, done: int, rate: int, expected: str) -> None:
     left = (total - done) // rate if rate else None
-    assert words(progress(2, bytes_total=total, bytes_done=done, bytes_per_second=rate, seconds_left=left)) == expected
+    assert (
+        format_progress(progress(2, bytes_total=total, bytes_done=done, bytes_per_second=rate, seconds_left=left))
+        == expected
+    )

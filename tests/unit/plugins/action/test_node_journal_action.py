@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action.node_journal import advance, former, line
+from ansible_collections.dbfleet.upgrade.plugins.action.node_journal import advance, current_timeline, line
 
 
 def said(phase: str, state: str, detail: str = "") -> dict[str, Any]:
@@ -56,8 +56,8 @@ def test_timeline(
 
 def test_the_timeline_of_an_earlier_run_is_forgotten() -> None:
     known = {"ansible_facts": {"fleet_timeline": [{**OPEN, "run_id": "r0"}, OPEN]}}
-    assert former(known, "r1") == [OPEN]
-    assert former({}, "r1") == []
+    assert current_timeline(known, "r1") == [OPEN]
+    assert current_timeline({}, "r1") == []
 
 
 @pytest.mark.parametrize(
@@ -72,5 +72,5 @@ def test_the_timeline_of_an_earlier_run_is_forgotten() -> None:
         (said("upgrade", "note", "text"), 0.0, "influx-1          upgrade     note               text"),
     ],
 )
-def test_line_for_people(event: dict[str, Any], took: float, text: str) -> None:
+def test_progress_line(event: dict[str, Any], took: float, text: str) -> None:
     assert line("influx-1", event, took) == text

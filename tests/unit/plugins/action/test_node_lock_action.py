@@ -39,16 +39,18 @@ def lock(**controller: Any) -> dict[str, Any]:
         ({"run_id": "", "unreadable": True}, None, 9999.0, True, None),
     ],
 )
-def test_judge(held: dict[str, Any], start: str | None, age: float, break_lock: bool, refusal: str | None) -> None:
+def test_require_stale(
+    held: dict[str, Any], start: str | None, age: float, break_lock: bool, refusal: str | None
+) -> None:
     args = {"controller": HERE, "ttl": 900, "break_lock": break_lock}
     if refusal is None:
-        node_lock.judge(held, age, args, lambda pid: start)
+        node_lock.require_stale(held, age, args, lambda pid: start)
         return
     with pytest.raises(FleetError, match=refusal):
-        node_lock.judge(held, age, args, lambda pid: start)
+        node_lock.require_stale(held, age, args, lambda pid: start)
 
 
-def test_start_of_a_process_that_lives_is_a_zombie_or_is_gone() -> None:
+def test_start_time_of_live_zombie_and_dead_processes() -> None:
     process = subprocess.Popen(["sleep", "60"])
     first = node_lock.start_of(process.pid)
     assert first is not None

@@ -62,21 +62,21 @@ def test_a_package_that_the_node_has_is_not_copied() -> None:
     assert (node.asked, node.copied) == ([{**WANTED, "sources": ["file"]}], [])
 
 
-def test_one_that_it_lacks_is_copied_and_proved() -> None:
+def test_a_missing_package_is_copied_and_verified() -> None:
     node = Node({**WANTED, "src": "/home/a.deb"}, MISSING, {**KEPT, "changed": True})
     assert node.run() == {**KEPT, "changed": True}
     assert node.copied == [("/home/a.deb", "/tmp/task/package.deb")]
     assert node.asked[1] == {**WANTED, "sources": ["file"], "path": "/tmp/task/package.deb"}
 
 
-def test_a_node_without_any_package_is_not_asked_for_this_one() -> None:
+def test_an_empty_stage_skips_the_first_module_call() -> None:
     node = Node({**WANTED, "src": "/home/a.deb"}, KEPT)
     node.has_packages = False
     assert node.run() == KEPT
     assert [one["path"] for one in node.asked] == ["/tmp/task/package.deb"]
 
 
-def test_without_a_file_the_node_looks_for_itself() -> None:
+def test_without_src_the_node_uses_its_own_sources() -> None:
     node = Node({**WANTED, "sources": ["cache"]}, MISSING)
     assert node.run() == MISSING
     assert (node.asked, node.copied) == ([{**WANTED, "sources": ["cache"]}], [])

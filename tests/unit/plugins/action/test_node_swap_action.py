@@ -67,7 +67,7 @@ class Node:
         )
 
 
-def test_every_step_has_words() -> None:
+def test_every_step_has_a_label() -> None:
     data = {Shards.step, Metastore.step, Restore.step}
     forward = {"look", "verify", *SERVING_ORDER, *STOPPED_ORDER} - {"data"} | data
     back = {"ready", "stay", *BACK_ORDER} - {"data"} | data
@@ -85,13 +85,13 @@ def test_a_line_only_when_the_step_changes() -> None:
 
 
 @pytest.mark.parametrize("answer", [REFUSED, dict(DONE, outcome="failed", failed=True), dict(DONE, outcome="restored")])
-def test_an_end_is_an_end(answer: dict[str, Any]) -> None:
+def test_a_finished_swap_stops_polling(answer: dict[str, Any]) -> None:
     node = Node([answer])
     assert node.follower().follow() == dict(answer, disconnected=0.0)
     assert len(node.at_once) == 1
 
 
-def test_a_lost_connection_is_borne() -> None:
+def test_reconnects_after_a_lost_connection() -> None:
     node = Node([RUNNING, LOST, LOST, LOST, RUNNING, DONE])
     result = node.follower().follow()
     assert result["outcome"] == "swapped" and result["disconnected"] == 7.0
@@ -99,14 +99,14 @@ def test_a_lost_connection_is_borne() -> None:
     assert node.said[1].startswith("the connection is lost") and node.said[2] == "the node can be reached again"
 
 
-def test_a_node_that_stays_away_is_unreachable() -> None:
+def test_a_node_that_stays_down_is_unreachable() -> None:
     node = Node([RUNNING, LOST])
     with pytest.raises(AnsibleConnectionFailure):
         node.follower(reconnect_timeout=60).follow()
     assert 80 <= node.time <= 81
 
 
-def test_a_reset_that_fails_is_no_further_problem() -> None:
+def test_a_failed_connection_reset_is_ignored() -> None:
     node = Node([LOST, DONE])
 
     def reset() -> None:
@@ -116,14 +116,14 @@ def test_a_reset_that_fails_is_no_further_problem() -> None:
     assert node.follower().follow()["outcome"] == "swapped"
 
 
-def test_it_ends_in_time_and_says_what_to_do() -> None:
+def test_timeout_includes_a_remedy() -> None:
     node = Node([RUNNING])
     result = node.follower(timeout=100).follow()
     assert result["failed"] and "installing the package" in result["msg"] and "call again" in result["msg"]
     assert node.time == 100
 
 
-def test_answers_that_come_too_early_are_not_asked_for_in_a_loop() -> None:
+def test_early_responses_cause_no_busy_loop() -> None:
     node = Node([RUNNING] * 10 + [DONE], seconds=0.0)
     node.follower().follow()
     assert node.time == 10.0
@@ -133,7 +133,7 @@ def test_a_module_that_was_killed_is_called_again() -> None:
     assert Node([KILLED, KILLED, DONE]).follower().follow()["outcome"] == "swapped"
 
 
-def test_but_not_for_ever() -> None:
+def test_module_retries_are_limited() -> None:
     node = Node([KILLED])
     assert node.follower().follow()["msg"] == "MODULE FAILURE" and len(node.at_once) == 3
 
@@ -147,7 +147,7 @@ def test_but_not_for_ever() -> None:
         pytest.param([KILLED], 10.0, 1, id="after a module that was killed"),
     ],
 )
-def test_nothing_is_asked_for_a_run_that_is_gone(answers: list[Any], killed_at: float, asked: int) -> None:
+def test_polling_stops_when_the_playbook_exits(answers: list[Any], killed_at: float, asked: int) -> None:
     node = Node(answers)
     node.killed_at = killed_at
     with pytest.raises(AnsibleActionFail):

@@ -330,7 +330,7 @@ def test_state_tells_what_is_there(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("there", "is_unproved"),
+    ("there", "is_unverified"),
     [
         ({"swap/before.json", "fingerprint.json"}, True),
         ({"fingerprint.json"}, False),  # the node was never changed
@@ -339,11 +339,11 @@ def test_state_tells_what_is_there(tmp_path):
         ({"swap/before.json", "fingerprint.json", "accepted.json"}, False),
     ],
 )
-def test_a_change_is_unproved_until_its_fingerprint_is_met_or_given_up(tmp_path, there, is_unproved):
+def test_a_change_is_unproved_until_its_fingerprint_is_met_or_given_up(tmp_path, there, is_unverified):
     for name in there:
         for folder in ("b1", "b1~20261121T000000Z-1"):
             put(tmp_path, "backup/{0}/{1}".format(folder, name))
-    assert [one["id"] for one in run_state.state(str(tmp_path))["unproved"]] == (["b1"] if is_unproved else [])
+    assert [one["id"] for one in run_state.state(str(tmp_path))["unproved"]] == (["b1"] if is_unverified else [])
 
 
 @pytest.mark.parametrize(

@@ -58,7 +58,7 @@ def test_influxdb(release):
 
 
 @pytest.mark.parametrize("release", releases("influxdb"))
-def test_programs_of_influxdb(release):
+def test_binaries_of_influxdb(release):
     """What the module for backups runs was run, and an exit code of 0 means that there is a backup."""
     recording = Recording.read(path_of("influxdb", release))
     params = {"program": "influxd", "host": "HOST", "databases": ["metrics"]}

@@ -31,7 +31,7 @@ PACKAGERS = ["", "-1", "-0", "-1+b13", "-1+deb10u1", "+dfsg1-4", "+dfsg-1ubuntu0
 
 
 @pytest.mark.parametrize("epoch", ["", "1:", "2:"])
-def test_what_the_packager_adds_is_left_out(epoch):
+def test_packaging_suffixes_are_removed(epoch):
     for (upstream, expected), added in itertools.product(UPSTREAM.items(), PACKAGERS):
         written = epoch + upstream + added
         assert canonical(written) == expected, written
@@ -39,7 +39,7 @@ def test_what_the_packager_adds_is_left_out(epoch):
 
 
 @pytest.mark.parametrize("text", ["", "unknown", "1.4", "1.8.x-0a1b2c3", "1.4.3c"])
-def test_what_is_no_release_stays(text):
+def test_other_text_is_unchanged(text):
     assert canonical(text) == text
 
 
@@ -47,5 +47,5 @@ def test_what_is_no_release_stays(text):
     "text, expected",
     [("1.8.10-c1.1.2", "1.1.2"), ("1.2.4_c1.2.5-1", "1.2.5"), ("1.3.9-1", "1.3.9"), ("1.6.7~rc0", "1.6.7rc0"), ("1.1.2", "1.1.2")],
 )
-def test_of_two_numbers_the_second_names_the_release(text, expected):
+def test_of_two_numbers_the_second_names_the_version(text, expected):
     assert number(text) == expected

@@ -25,9 +25,9 @@ from ansible.module_utils.common.parameters import remove_values
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import plain_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import fingerprint_values
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Answer, Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Client, Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
 
@@ -71,7 +71,7 @@ class Transport(object):
         pairs = list(query) + [("u", "root"), ("p", "root")]
         target = to_text(path + "?" + urlencode([(name, to_bytes(value)) for name, value in pairs]))
         response = self._api.respond(Request(to_text(method), target, {}, json.dumps(body).encode("ascii")))
-        return Answer(response.status, response.content.decode("utf-8"), plain_version(response.headers["X-Influxdb-Version"]))
+        return Response(response.status, response.content.decode("utf-8"), extract_version(response.headers["X-Influxdb-Version"]))
 
 
 class Running(object):
@@ -226,13 +226,13 @@ def test_writes_and_late_points_are_no_loss(old, migrated):
     assert migrated.compare(old[1])["equal"] is True
 
 
-def test_what_was_not_migrated_is_all_lost(old, start):
+def test_unmigrated_data_is_a_loss(old, start):
     result = start("0.8.3").compare(old[1], max_differences=100)
     assert result["equal"] is False and result["difference_count"] == 4 + len(ODD_NAMES)
     assert ['series "cpu"', "50 rows before, none after"] in lost(result)
 
 
-def test_a_release_without_the_migration_says_so_too(old, start):
+def test_a_version_without_the_migration_is_reported_too(old, start):
     assert start("0.8.8").compare(old[1])["difference_count"] == 4 + len(ODD_NAMES)
 
 
@@ -248,7 +248,7 @@ def test_a_shard_that_is_only_marked_is_a_loss(old, start):
     assert ['series "disk"', "2 rows before, none after"] in found and not [what for what, _numbers in found if "Longterm" in what]
 
 
-def test_lost_points_are_told_by_bucket_and_column(old, migrated):
+def test_lost_points_are_reported_by_bucket_and_column(old, migrated):
     client = migrated.client
     client.query("test", "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK + 1, START + WEEK + 3 * SECOND - 1))
     result = migrated.compare(old[1])
@@ -294,7 +294,7 @@ def test_every_length_of_bucket_counts_the_same(old, start, bucket):
     assert server.fingerprint(bucket=bucket)["fingerprint"]["rows"] == old[1]["rows"]
 
 
-def test_what_was_written_since(start):
+def test_since_counts_later_writes(start):
     server = start("0.8.3")
     server.migrate()
     later = START + 20 * WEEK
@@ -303,7 +303,7 @@ def test_what_was_written_since(start):
     assert (taken["rows"], taken["since"]) == ({"test": {"cpu": 2}}, "2014-09-18T00:00:00Z")
 
 
-def test_what_comes_after_until_is_not_counted(start):
+def test_until_excludes_later_points(start):
     server = start("0.7.3")
     server.write(u"test", u"later", [(int(time.time() + 9e8) * SECOND, {u"v": 1})])
     assert "later" not in server.fingerprint()["fingerprint"]["rows"]["test"]

@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_info
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy.server import (
     LONG_TERM,
     PASSWORD,
@@ -44,7 +44,7 @@ def info(running, folders, gather, **changes):
     return read_legacy(connect(params), params)
 
 
-def test_0_8_tells_its_spaces_in_their_order(running, folders):
+def test_0_8_reports_its_spaces_in_their_order(running, folders):
     result = info(running, folders, ["metadata", "shards"])
     assert (result["changed"], result["version"], result["version_tuple"]) == (False, "0.8.3", [0, 8, 3])
     spaces = result["metadata"].pop("shard_spaces")
@@ -78,11 +78,11 @@ def test_0_7_has_two_kinds_of_shards_and_no_spaces(running, folders):
     assert ("GET", "/cluster/shard_spaces") not in running.node.asked
 
 
-def test_the_release_alone_needs_no_credentials(running, folders):
+def test_the_version_alone_needs_no_credentials(running, folders):
     assert set(info(running, folders, [], username=None, password=None)) == {"changed", "version", "version_tuple"}
 
 
-def test_the_folders_are_read_without_credentials(running, folders):
+def test_the_directories_are_read_without_credentials(running, folders):
     folders.mark("00003")
     folders.mark("00002", content=b"")
     folders.write("db/shard_db_v2/00014/type", b"rocksdb")
@@ -112,12 +112,12 @@ def test_a_migration_that_began_yesterday_runs(running, folders):
     assert info(running, folders, ["storage"])["storage"]["migrating"] is False
 
 
-def test_folders_that_are_not_there_are_empty(running, folders, tmp_path):
+def test_directories_that_are_missing_are_empty(running, folders, tmp_path):
     folders.path, folders.log_file = str(tmp_path / "none"), str(tmp_path / "none.txt")
     assert info(running, folders, ["storage"])["storage"] == {"raft": False, "old_shards": [], "new_shards": [], "migrating": None}
 
 
-def test_a_server_of_another_time_is_told(running, folders):
+def test_an_unsupported_version_is_reported(running, folders):
     running.node.release = "1.4.3"
     with pytest.raises(FleetError) as caught:
         info(running, folders, ["metadata"])

@@ -11,14 +11,14 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_migrated_shards
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 
 
 @pytest.mark.parametrize(
     ("state", "check_mode", "changed", "left"),
     [("present", False, False, 1), ("present", True, False, 1), ("absent", True, True, 1), ("absent", False, True, 0)],
 )
-def test_only_what_is_asked_for_is_removed(tmp_path, state, check_mode, changed, left):
+def test_removal_needs_state_absent(tmp_path, state, check_mode, changed, left):
     folders = real.Folders(tmp_path, shards=("00001",))
     folders.mark("00001")
     folders.write("db/shard_db_v2/00002/000003.log", b"x")
@@ -28,6 +28,6 @@ def test_only_what_is_asked_for_is_removed(tmp_path, state, check_mode, changed,
     assert result["bytes"] == 106
 
 
-def test_nothing_is_lost_by_leaving_the_state_out():
+def test_the_default_state_removes_nothing():
     options = influxdb_migrated_shards.OPTIONS
     assert options["state"]["default"] == "present" and options["data_dir"]["default"] == "/opt/influxdb/shared/data"

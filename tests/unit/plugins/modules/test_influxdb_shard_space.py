@@ -71,7 +71,7 @@ def test_check_mode_predicts_what_comes_and_sends_nothing(running):
 @pytest.mark.parametrize(
     "changes", [{}, {"shard_duration": "168h"}, {"regex": ".*", "retention_policy": "inf"}, {"split": 1, "replication_factor": 1}]
 )
-def test_what_means_the_same_is_left_alone(running, changes):
+def test_an_equivalent_space_is_unchanged(running, changes):
     result = change(running, name="short_term", **changes)
     assert result["changed"] is False and result["spaces"][0]["shard_duration"] == "7d"
     assert running.node.changes() == []
@@ -86,7 +86,7 @@ def test_a_change_keeps_what_is_not_given_and_sends_the_whole_space(running):
 
 
 @pytest.mark.parametrize("version", ["0.8.0", "0.8.1"])
-def test_a_release_that_cannot_change_a_space_is_told(running, version):
+def test_a_version_that_cannot_change_a_space_is_reported(running, version):
     running.node.release = version
     error = failure(running, name="short_term", retention_policy="30d")
     assert error.facts["reason"] == "release" and "0.8.2" in str(error)
@@ -116,19 +116,19 @@ def test_0_7_has_no_spaces(running):
         ({"regex": "/a/", "name": ""}, "name"),
     ],
 )
-def test_what_the_server_would_do_otherwise_is_refused(running, changes, reason):
+def test_values_that_the_server_misreads_are_refused(running, changes, reason):
     for check_mode in (True, False):
         assert failure(running, check_mode=check_mode, **changes).facts["reason"] == reason
     assert running.node.changes() == []
 
 
-def test_as_many_copies_as_servers_are_taken(running):
+def test_replication_factor_may_equal_the_server_count(running):
     running.node.servers = json.dumps([{"id": 1}, {"id": 2}])
     assert change(running, regex="/a/", replication_factor=2)["changed"] is True
     assert failure(running, name="other", regex="/a/", replication_factor=3).facts["reason"] == "replication-factor"
 
 
-def test_a_change_that_has_no_effect_is_told(running):
+def test_a_change_that_has_no_effect_is_reported(running):
     running.node.answers["POST", "/cluster/shard_spaces/test"] = (200, "")
     assert failure(running, regex="/a/").facts["reason"] == "no-effect"
     running.node.answers["DELETE", "/cluster/shard_spaces/test/short_term"] = (200, "")
@@ -144,7 +144,7 @@ def test_a_space_is_removed(running):
 
 
 @pytest.mark.parametrize("changes", [{}, {"name": "short_term", "database": ["other"]}, {"database": ["nosuchdb"]}])
-def test_no_removal_is_sent_for_a_space_that_is_not_there(running, changes):
+def test_no_removal_is_sent_for_a_space_that_is_missing(running, changes):
     assert change(running, state="absent", force=True, **changes)["changed"] is False
     assert running.node.changes() == []
 
@@ -162,7 +162,7 @@ def test_many_databases_get_the_same_space_and_those_that_have_it_are_left_alone
     assert change(running, name="short_term", database=BOTH)["changed"] is False
 
 
-def test_the_server_is_asked_as_often_for_many_databases_as_for_one(running):
+def test_the_server_is_queried_as_often_for_many_databases_as_for_one(running):
     asked = []
     for databases in (["test"], BOTH):
         already = len(running.node.asked)
@@ -208,7 +208,7 @@ def test_spaces_and_findings_are_shown(running):
 
 
 @pytest.mark.parametrize(("database", "data_age", "reason"), [("nosuchdb", None, "database"), ("test", "old", "duration")])
-def test_bad_questions_are_told(running, database, data_age, reason):
+def test_invalid_options_are_reported(running, database, data_age, reason):
     with pytest.raises(FleetError) as caught:
         read_spaces(connect(running.params()), database, data_age)
     assert caught.value.facts["reason"] == reason

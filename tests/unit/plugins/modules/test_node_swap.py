@@ -31,7 +31,7 @@ def parameters(**changes):
 
 
 @pytest.mark.parametrize("swap_id", ["", ".", "..", "a/b", "../x", "-x", "a b", "a\n"])
-def test_an_id_that_is_no_folder_is_refused(swap_id):
+def test_an_id_that_is_no_directory_is_refused(swap_id):
     with pytest.raises(FleetError):
         request_from(parameters(id=swap_id))
 
@@ -66,13 +66,13 @@ def test_owner_and_mode(change, former, wanted):
     assert (found["uid"], found["gid"], found["mode"]) == wanted
 
 
-def test_the_old_release_is_asked_at_the_same_place_unless_told_otherwise():
+def test_rollback_ready_defaults_to_the_same_url():
     new, old = probes_from(READY, None)
     assert (new.version, old.version, old.url) == ("1.4.3", "", new.url)
     assert probes_from(READY, dict(READY, version="1.3.9"))[1].version == "1.3.9"
 
 
-def test_programs_that_install_leave_their_words_in_the_log(tmp_path):
+def test_installer_output_is_logged(tmp_path):
     log = Log(str(tmp_path / "log"))
     with open(log.path, "w") as earlier:
         earlier.write("earlier\n")
@@ -96,7 +96,7 @@ def test_each_call_without_a_run_is_a_run_of_its_own(tmp_path, monkeypatch):
     assert runs[0] != runs[1] and all(runs)
 
 
-def test_a_failed_swap_fails_and_still_tells_everything(tmp_path, monkeypatch):
+def test_a_failed_swap_fails_and_still_reports_everything(tmp_path, monkeypatch):
     class Failed(object):
         def __init__(self, *_arguments):
             pass

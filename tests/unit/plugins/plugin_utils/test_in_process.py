@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _in_process
 
 Answer = dict[str, Any]
-ASKING = sorted(
+API_ACTIONS = sorted(
     path.stem
     for path in Path(actions.__path__[0]).glob("*.py")
     if any(base in path.read_text("utf-8") for base in ("ApiAction", "ProgressAction"))
@@ -57,7 +57,7 @@ def test_a_module_gets_its_arguments_as_ansible_gives_them() -> None:
     assert (shown["port"], shown["check"], shown["changed"]) == (1, True, False)
 
 
-def test_a_failure_brings_its_facts_and_no_secret_comes_back() -> None:
+def test_a_failure_includes_facts_and_no_secrets() -> None:
     def refuse(params: Answer, _check: bool) -> Answer:
         raise FleetError(
             f"The server refused {params['password']}", reason="credentials", sent=["p=" + params["password"]]
@@ -71,7 +71,7 @@ def test_a_failure_brings_its_facts_and_no_secret_comes_back() -> None:
     assert "hunter2" not in json.dumps(shown)
 
 
-def test_wrong_arguments_are_refused_before_anything_is_asked() -> None:
+def test_invalid_arguments_are_refused_before_any_request() -> None:
     def never(_params: Answer, _check: bool) -> Answer:
         raise AssertionError("the server was asked")
 
@@ -96,14 +96,14 @@ def test_wrong_arguments_are_refused_before_anything_is_asked() -> None:
         ({"delegate_to": None}, sys.executable, "Linux", False),  # the node itself, which has another Python
     ],
 )
-def test_only_what_would_run_beside_it_is_run_in_the_process(
+def test_can_run_in_process(
     changes: Answer, interpreter: str | None, system: str, possible: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(_in_process.platform, "system", lambda: system)
     assert _in_process.can_run_in_process(action(**changes), python(interpreter)) is possible
 
 
-def test_what_is_to_run_elsewhere_is_left_to_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_remote_execution_is_left_to_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
     class Asking(_in_process.ApiAction):
         module = module(lambda params, check: {"asked": "here"})
 
@@ -115,7 +115,7 @@ def test_what_is_to_run_elsewhere_is_left_to_ansible(monkeypatch: pytest.MonkeyP
     assert Asking("ssh").run(None, python(sys.executable))["asked"] == "elsewhere"
 
 
-@pytest.mark.parametrize("name", ASKING)
+@pytest.mark.parametrize("name", API_ACTIONS)
 def test_an_action_runs_the_module_of_its_name(name: str) -> None:
     plugin = import_module(f"{actions.__name__}.{name}").ActionModule
     assert plugin.module.__name__.endswith(f".plugins.modules.{name}")
@@ -123,7 +123,7 @@ def test_an_action_runs_the_module_of_its_name(name: str) -> None:
     assert "no_such_option" in shown["msg"]
 
 
-def test_what_takes_long_shows_how_far_it_is_and_ends_with_the_run(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.MonkeyPatch) -> None:
     """A worker outlives an ansible-playbook that is killed, and must not disturb the next run."""
     said: list[str] = []
     of_all = {"databases_done": 1, "databases_total": 3, "database": "b", "progress": {"rows": 7}}

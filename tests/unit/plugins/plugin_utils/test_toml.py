@@ -147,14 +147,14 @@ def test_secrets_are_never_shown(text: str, shown: str) -> None:
         ("a = 1\na = 2\n", 'Key "a" already exists'),
     ],
 )
-def test_a_mistake_is_told_with_its_place(text: str, place: str) -> None:
+def test_an_error_includes_its_position(text: str, place: str) -> None:
     with pytest.raises(FleetError) as caught:
         toml.parse(text, "/etc/influxdb/influxdb.conf")
     assert "/etc/influxdb/influxdb.conf is not valid TOML at " in str(caught.value)
     assert place in str(caught.value)
 
 
-def test_a_mistake_is_told_without_the_value() -> None:
+def test_an_error_omits_the_value() -> None:
     with pytest.raises(FleetError) as caught:
         toml.parse('shared-secret = "hunter2', "The configuration")
     assert "hunter2" not in str(caught.value)
@@ -172,7 +172,7 @@ def test_a_mistake_is_told_without_the_value() -> None:
         b"#\ra = 1\r",
     ],
 )
-def test_what_influxd_reads_is_read(data: bytes) -> None:
+def test_accepts_the_syntax_that_influxd_accepts(data: bytes) -> None:
     assert toml.parse(toml.decode(data), "the file") == {"a": 1}
 
 
@@ -180,19 +180,19 @@ def test_what_influxd_reads_is_read(data: bytes) -> None:
     ("text", "value"),
     [("-0500", -500), ("00.5", 0.5), ("0", 0), ("0.5", 0.5), ("'007'", "007"), ("'a = 01'", "a = 01")],
 )
-def test_leading_zeros_say_nothing(text: str, value: Any) -> None:
+def test_leading_zeros_are_ignored(text: str, value: Any) -> None:
     assert toml.parse(f"a = {text}\n", "the file") == {"a": value}
 
 
 @pytest.mark.parametrize("data", [b"\xef\xbb\xbfa = 1", b"\xff\xfea\0 \0=\0 \x001\0", b"\xfe\xff\0a\0 \0=\0 \x001"])
-def test_a_byte_order_mark_is_for_those_who_read_past_it(data: bytes) -> None:
+def test_byte_order_mark(data: bytes) -> None:
     text = toml.decode(data)
     with pytest.raises(FleetError, match="the file begins with a byte order mark"):
         toml.parse(text, "the file")
     assert toml.parse(text.removeprefix(toml.MARK), "the file") == {"a": 1}
 
 
-def test_text_is_text() -> None:
+def test_decoding() -> None:
     assert toml.decode("a = 'é'".encode()) == "a = 'é'"
 
 

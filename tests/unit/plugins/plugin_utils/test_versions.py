@@ -61,7 +61,7 @@ def test_parse(text: str, expected: Version) -> None:
         "１.4.3",
     ],
 )
-def test_what_is_no_release_is_not_read(text: str) -> None:
+def test_invalid_versions(text: str) -> None:
     assert parse(text) is None
 
 
@@ -85,7 +85,7 @@ def test_same(first: str, second: str, expected: bool) -> None:
         assert same(one, other) is expected
 
 
-def test_the_enterprise_number_names_the_release() -> None:
+def test_the_enterprise_number_is_the_version() -> None:
     version = parse("1.2.0-c1.2.1")
     assert version is not None
     assert version.release == (1, 2, 1)

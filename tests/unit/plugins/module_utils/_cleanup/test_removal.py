@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import keep, make_room
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import keep, retire_attempt
 
 CHANGE = "influxdb-1.8.10-1.12.4"
 BACKUP = "state/backup/" + CHANGE
@@ -92,7 +92,7 @@ def test_removes_leftovers_and_newer_data_only_on_request(node):
 def test_newer_metadata_survives_the_next_attempt(node):
     node.write(NEWER[0])
     node.clean()
-    make_room(node.path(BACKUP), "run-2")
+    retire_attempt(node.path(BACKUP), "run-2")
     assert NEWER[0].replace(CHANGE, CHANGE + "~run-2") in node.files()
 
 
@@ -154,7 +154,7 @@ def test_verified_legacy_rollback_is_removed(node):
     assert os.listdir(node.path("state/backup")) == []
 
 
-def test_legacy_migration_keeps_its_proof_but_offers_no_rollback(node):
+def test_legacy_migration_keeps_its_verification_but_offers_no_rollback(node):
     node.write(LEGACY + "/proved.json", SAME)
     node.clean()
     assert LEGACY + "/proved.json" in node.files()

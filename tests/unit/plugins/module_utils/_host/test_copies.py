@@ -52,7 +52,7 @@ def test_a_damaged_copy_is_named(source, tmp_path, damage):
     assert copy in str(caught.value)
 
 
-def test_what_a_dead_run_left_is_taken_anew(source, tmp_path):
+def test_a_partial_backup_is_replaced(source, tmp_path):
     partial = tmp_path / "copies.partial"
     partial.mkdir()
     (partial / "half").write_bytes(b"")
@@ -61,7 +61,7 @@ def test_what_a_dead_run_left_is_taken_anew(source, tmp_path):
     assert not (tmp_path / "copies" / "half").exists()
 
 
-def test_a_folder_of_something_else_is_refused_and_left_alone(source, tmp_path):
+def test_an_unrelated_directory_is_refused(source, tmp_path):
     dest = tmp_path / "precious"
     dest.mkdir()
     (dest / "file").write_bytes(b"keep me")

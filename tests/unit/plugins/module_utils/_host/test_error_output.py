@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import (
-    LONGEST,
+    MAX_LENGTH,
     error_line,
     failure_text,
 )
@@ -145,10 +145,10 @@ KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unkn
         ),
         ([STARTING, ""], ""),
         ([], ""),
-        (["error: " + "x" * 9999], ("error: " + "x" * 9999)[:LONGEST]),
+        (["error: " + "x" * 9999], ("error: " + "x" * 9999)[:MAX_LENGTH]),
     ],
 )
-def test_the_line_that_says_why(lines, expected):
+def test_error_line(lines, expected):
     assert error_line(lines) == expected
 
 
@@ -167,5 +167,5 @@ def test_the_line_that_says_why(lines, expected):
         ("", "", "no message"),
     ],
 )
-def test_what_is_quoted_of_a_program_that_ended(out, err, expected):
+def test_failure_text(out, err, expected):
     assert failure_text(Result(1, out, err)) == expected

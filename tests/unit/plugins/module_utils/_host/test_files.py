@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
     remove_file,
     replace_file,
     size_of,
-    survey,
+    tree_listing,
 )
 
 
@@ -64,7 +64,7 @@ class TestReplaceFile(object):
         replace_file(str(tmp_path / "src"), str(tmp_path / "dest"), os.geteuid(), os.getegid(), 0o644)
         assert os.path.islink(str(tmp_path / "dest")) and get(tmp_path / "shared" / "real") == "new"
 
-    def test_what_an_interrupted_one_left_is_no_hindrance(self, tmp_path):
+    def test_a_leftover_temporary_file_is_replaced(self, tmp_path):
         put(tmp_path / "src", "new")
         put(tmp_path / "precious", "precious")
         os.symlink(str(tmp_path / "precious"), str(tmp_path / "dest.dbfleet-new"))
@@ -77,7 +77,7 @@ class TestReplaceFile(object):
             replace_file(str(tmp_path / "none"), str(tmp_path / "dest"), os.geteuid(), os.getegid(), 0o644)
         assert get(tmp_path / "dest") == "old"
 
-    def test_removed_with_its_remains_and_again(self, tmp_path):
+    def test_removal_includes_leftovers_and_is_idempotent(self, tmp_path):
         put(tmp_path / "dest", "x")
         put(tmp_path / "dest.dbfleet-new", "y")
         for _time in range(2):
@@ -89,10 +89,10 @@ class TestReplaceFile(object):
 class TestCopyAndMirror(object):
     def test_a_copy_is_the_same(self, folder, tmp_path):
         copy_entry(str(folder), str(tmp_path / "copy"))
-        assert survey(str(tmp_path / "copy")) == survey(str(folder)) != []
+        assert tree_listing(str(tmp_path / "copy")) == tree_listing(str(folder)) != []
         assert not os.path.lexists(str(tmp_path / "copy" / "pipe"))
 
-    def test_mirrored_it_is_the_same_again_and_the_folder_has_stayed(self, folder, tmp_path):
+    def test_mirroring_updates_the_directory_in_place(self, folder, tmp_path):
         copy_entry(str(folder), str(tmp_path / "copy"))
         inode = os.stat(str(folder)).st_ino
         put(folder / "meta.db", "changed", 0o644)
@@ -104,10 +104,10 @@ class TestCopyAndMirror(object):
         os.rmdir(str(folder / "snapshots"))
         put(folder / "snapshots", "a file now")
         mirror_entry(str(tmp_path / "copy"), str(folder))
-        assert survey(str(folder)) == survey(str(tmp_path / "copy"))
+        assert tree_listing(str(folder)) == tree_listing(str(tmp_path / "copy"))
         assert os.stat(str(folder)).st_ino == inode
 
-    def test_what_settled_is_copied_ahead_and_only_the_rest_is_copied_again(self, folder, tmp_path):
+    def test_settled_files_are_copied_only_once(self, folder, tmp_path):
         now = time.time()
         old, copy = now - 100, tmp_path / "copy"
         for name in ("meta.db", "snapshots/1"):
@@ -120,7 +120,7 @@ class TestCopyAndMirror(object):
         put(folder / "snapshots" / "1", "1 again")
         os.unlink(str(folder / "link"))
         mirror_entry(str(folder), str(copy), now - 2)
-        assert survey(str(copy)) == survey(str(folder))
+        assert tree_listing(str(copy)) == tree_listing(str(folder))
         assert os.stat(str(copy / "meta.db")).st_ino == inode
 
     @pytest.mark.parametrize("change", [
@@ -135,15 +135,15 @@ class TestCopyAndMirror(object):
         copy_settled(str(folder), str(tmp_path / "copy"), now - 2)
         change(str(folder / "meta.db"))
         mirror_entry(str(folder), str(tmp_path / "copy"), now - 2)
-        assert survey(str(tmp_path / "copy")) == survey(str(folder))
+        assert tree_listing(str(tmp_path / "copy")) == tree_listing(str(folder))
 
-    def test_what_vanishes_meanwhile_is_no_error(self, folder, tmp_path, monkeypatch):
+    def test_vanishing_files_are_skipped(self, folder, tmp_path, monkeypatch):
         real = os.listdir
         monkeypatch.setattr(os, "listdir", lambda path: real(path) + ["vanished"])
         copy_settled(str(folder), str(tmp_path / "copy"), time.time() + 100)
         assert os.path.exists(str(tmp_path / "copy" / "meta.db"))
 
-    def test_mirrored_where_nothing_is(self, folder, tmp_path):
+    def test_mirroring_to_a_missing_target(self, folder, tmp_path):
         mirror_entry(str(folder / "meta.db"), str(tmp_path / "single"))
         assert get(tmp_path / "single") == "metadata"
 
@@ -155,12 +155,12 @@ class TestCopyAndMirror(object):
         lambda folder: os.chmod(str(folder / "snapshots"), 0o755),
     ], ids=["content", "mode", "link", "new file", "folder"])
     def test_every_difference_is_seen(self, folder, change):
-        before = survey(str(folder))
+        before = tree_listing(str(folder))
         change(folder)
-        assert survey(str(folder)) != before
+        assert tree_listing(str(folder)) != before
 
-    def test_nothing_has_no_survey(self, tmp_path):
-        assert survey(str(tmp_path / "none")) == []
+    def test_a_missing_path_has_an_empty_listing(self, tmp_path):
+        assert tree_listing(str(tmp_path / "none")) == []
 
     def test_size(self, folder):
         assert size_of(str(folder)) >= len("metadata") + len("snapshot")

@@ -30,7 +30,7 @@ def test_no_journal_has_no_lines(tmp_path):
 
 
 @pytest.mark.parametrize("torn", [b'{"n": 1, "det', b"\xff\xfe", b"[1, 2]", b"null"])
-def test_a_torn_line_is_ended_and_passed_over(tmp_path, torn):
+def test_a_partial_line_is_terminated_and_skipped(tmp_path, torn):
     path = tmp_path / "journal.jsonl"
     path.write_bytes(b'{"n": 0}\n' + torn)
     assert journal.read_journal(str(path)) == [{"n": 0}]

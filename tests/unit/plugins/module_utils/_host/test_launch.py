@@ -40,7 +40,7 @@ def wait_for(condition):
 
 @pytest.mark.skipif(not os.path.exists("/proc/net/tcp"), reason="reads /proc of Linux")
 class TestProcesses(object):
-    def test_the_one_that_listens_is_found(self):
+    def test_finds_the_listening_process(self):
         listener = socket.socket()
         listener.bind(("127.0.0.1", 0))
         listener.listen(1)
@@ -49,7 +49,7 @@ class TestProcesses(object):
         assert found.pid == os.getpid() and not found.replaced
         assert 0 < time.time() - found.started < 7 * 86400
 
-    def test_nobody_listens(self):
+    def test_no_listening_process(self):
         assert Processes().serving(1) is None
 
     def test_alive_until_it_ended(self):
@@ -63,7 +63,7 @@ class TestProcesses(object):
         child.wait()
         assert Processes().process(child.pid) is None
 
-    def test_a_program_that_was_replaced_on_disk(self, tmp_path):
+    def test_a_binary_that_was_replaced_on_disk(self, tmp_path):
         program = str(tmp_path / "sleeper")
         subprocess.check_call(["cp", "/bin/sleep", program])
         child = subprocess.Popen([program, "60"])
@@ -83,7 +83,7 @@ class TestPrograms(object):
         assert Log(log).tail(0) == ["said", "complained"]
         os.kill(int((tmp_path / "pid").read_text()), 9)
 
-    def test_one_that_does_not_end_is_not_waited_for(self, tmp_path):
+    def test_waiting_for_a_process_times_out(self, tmp_path):
         job = launch(["sleep", "60"], str(tmp_path / "log"))
         assert finish(job, 0.05) is None
         job.kill()
@@ -100,7 +100,7 @@ class TestPrograms(object):
 
 
 class TestLock(object):
-    def test_only_one_holds_it_and_says_who(self, tmp_path):
+    def test_the_lock_is_exclusive_and_records_its_holder(self, tmp_path):
         first, second = Lock(str(tmp_path / "lock")), Lock(str(tmp_path / "lock"))
         assert first.take({"id": "a"})
         assert not second.take({"id": "b"}) and not second.is_free()
@@ -113,21 +113,21 @@ class TestLock(object):
 
 class TestJson(object):
     @pytest.mark.parametrize("content", [b"", b"{", b"[1]", b"\xff"])
-    def test_what_cannot_be_read_is_nothing(self, tmp_path, content):
+    def test_unreadable_json_is_empty(self, tmp_path, content):
         (tmp_path / "x.json").write_bytes(content)
         assert read_json(str(tmp_path / "x.json")) == {}
 
-    def test_text_is_the_str_of_this_python(self, tmp_path):
+    def test_json_text_is_native_str(self, tmp_path):
         path = str(tmp_path / "x.json")
         write_json(path, {u"\xfc": [u"\xfc", {"a": u"\xfc"}]})
         word = to_native(u"\xfc")
         assert read_json(path) == {word: [word, {"a": word}]}
 
-    def test_so_is_the_text_of_a_log(self, tmp_path):
+    def test_log_text_is_native_str(self, tmp_path):
         (tmp_path / "log").write_bytes(u"\xfc\n".encode("utf-8") + b"\xff\n")
         assert Log(str(tmp_path / "log")).tail(0) == [to_native(u"\xfc"), to_native(u"\ufffd")]
 
-    def test_written_is_read_again_by_nobody_else(self, tmp_path):
+    def test_written_json_is_private(self, tmp_path):
         path = str(tmp_path / "x.json")
         write_json(path, {"a": [1, None]}, durable=True)
         assert read_json(path) == {"a": [1, None]} and read_json(path + ".none") == {}

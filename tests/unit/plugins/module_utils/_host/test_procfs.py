@@ -64,7 +64,7 @@ def test_secrets_in_arguments_are_masked(args, masked):
     assert procfs.mask_args(args) == masked
 
 
-def test_processes_are_found_by_the_name_of_their_program(proc):
+def test_processes_are_found_by_the_name_of_their_binary(proc):
     proc.add(30, "/usr/bin/influxd", ["/usr/bin/influxd"], ticks=300)
     proc.add(20, "/usr/bin/influxd (deleted)", ["/usr/bin/influxd", "-password", "x"], ticks=200)
     proc.add(10, "/usr/bin/influx", ["influxd"], ticks=100)
@@ -91,7 +91,7 @@ def test_a_script_counts_under_its_own_name(proc, exe, args, found):
     assert [one["exe"] for one in procfs.find("influxd-meta", proc.path)] == ([args[1]] if found else [])
 
 
-def test_processes_of_containers_are_none_of_the_nodes(proc):
+def test_container_processes_are_skipped(proc):
     for pid, namespace in (("self", "pid:[1]"), (5, "pid:[1]"), (6, "pid:[2]"), (7, None)):
         if pid != "self":
             proc.add(pid, "/usr/bin/influxd", ["influxd"])
@@ -121,7 +121,7 @@ def test_owner_is_the_effective_one_and_unknown_numbers_stay_numbers(proc):
     assert (found["user"], found["group"]) == ("root", "4000111")
 
 
-def test_kernel_threads_and_ended_processes_are_passed_over(proc):
+def test_kernel_threads_and_ended_processes_are_skipped(proc):
     proc.add(2, "/gone", [])
     os.mkdir(os.path.join(proc.path, "3"))
     assert procfs.find("gone", proc.path) == []
@@ -154,7 +154,7 @@ def test_units_of_a_process(proc, text, unit):
     assert unit in procfs.units(5, proc.path)
 
 
-def test_what_root_may_not_see_is_read_as_the_owner(proc):
+def test_denied_reads_are_retried_as_the_owner(proc):
     if os.geteuid() != 0:
         pytest.skip("needs root")
     proc.add(5, "/x", ["x"], ids=(65534, 65534))

@@ -67,7 +67,7 @@ def test_a_service_that_would_start_as_it_runs(proc):
         ({"Environment": "INFLUXDB_DATA_DIR=/srv \"INFLUXDB_X=a b\""}, "INFLUXDB_DATA_DIR, INFLUXDB_X would change"),
     ],
 )
-def test_what_the_unit_says_by_now(proc, unit, words):
+def test_unit_changes_since_the_start(proc, unit, words):
     [found] = proc.differs(unit)
     assert words in found and "hush" not in found and "/srv" not in found
 
@@ -80,11 +80,11 @@ def test_what_the_unit_says_by_now(proc, unit, words):
         {"ExecStart": "{ path=/usr/lib/start.sh ; argv[]=/usr/lib/start.sh ; ignore_errors=no }"},  # calls it in its own way
     ],
 )
-def test_what_is_no_difference(proc, unit):
+def test_equivalent_settings_are_not_differences(proc, unit):
     assert proc.differs(unit) == []
 
 
-def test_a_program_that_is_a_script_runs_as_an_argument_of_its_interpreter(proc):
+def test_a_binary_that_is_a_script_runs_as_an_argument_of_its_interpreter(proc):
     proc.put("7/cmdline", "\0".join(["/usr/bin/python3"] + ARGS) + "\0")
     assert proc.differs() == []
     assert proc.differs({"ExecStart": COMMAND.format("")}) != []
@@ -108,9 +108,9 @@ def test_a_configuration_that_was_changed_since_the_start(proc):
     assert proc.differs(unit, process={"started": changed}) == []
 
 
-def test_what_keeps_a_unit_from_starting_at_all(tmp_path):
-    assert restart.prevented({"LoadState": "masked"}) == ["its unit is masked"]
-    assert restart.prevented(dict(UNIT, UnitFileState="masked-runtime"), str(tmp_path)) == [
+def test_start_blockers(tmp_path):
+    assert restart.start_blockers({"LoadState": "masked"}) == ["its unit is masked"]
+    assert restart.start_blockers(dict(UNIT, UnitFileState="masked-runtime"), str(tmp_path)) == [
         "its unit is masked",
         "its start command /usr/bin/influxd does not exist or is not executable",
     ]

@@ -104,7 +104,7 @@ def service(kind, programs):
     return kind("influxdb", programs.launch, programs.finish, programs.run)
 
 
-def test_systemd_asks_for_what_it_needs():
+def test_systemd_queries_only_needed_properties():
     shown = Result(0, "ActiveState=active\nSubState=running\nMainPID=7\n", "")
     programs = Programs({"systemctl show -p ActiveState -p SubState -p MainPID influxdb": shown})
     assert service(Systemd, programs).state() == UP
@@ -147,7 +147,7 @@ def test_a_start_is_skipped_while_a_service_is_held_and_its_drop_in_goes_with_th
         ("forking", "infinity", 5000, []),
     ],
 )
-def test_a_start_that_came_near_its_limit_is_given_more_for_good(tmpdir, kind, allowed, took, lasting):
+def test_a_slow_start_raises_the_timeout_permanently(tmpdir, kind, allowed, took, lasting):
     shown = Result(0, "Type={0}\nTimeoutStartUSec={1}\n".format(kind, allowed), "")
     programs = Programs({"systemctl show -p Type -p TimeoutStartUSec influxdb": shown})
     patient = Systemd("influxdb", programs.launch, programs.finish, programs.run, str(tmpdir))
@@ -187,7 +187,7 @@ def test_a_stop_that_fails(code, words):
     assert words in str(caught.value)
 
 
-def test_upstart_cannot_stop_what_is_stopped_and_that_is_well():
+def test_upstart_stop_is_idempotent():
     service(Sysv, Programs({"service influxdb status": Result(0, "influxdb stop/waiting\n", "")}, code=1)).stop()
 
 

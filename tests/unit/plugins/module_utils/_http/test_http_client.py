@@ -84,7 +84,7 @@ def test_requests_share_a_connection_until_the_server_ends_it(serve):
 @pytest.mark.parametrize(
     "changes,trusted", [({"ca_path": OWN}, True), ({"ca_path": ANOTHER}, False), ({"validate_certs": False}, True), ({}, False)]
 )
-def test_a_certificate_is_verified_unless_that_is_not_wanted(serve, changes, trusted):
+def test_certificate_verification_can_be_disabled(serve, changes, trusted):
     port = serve(1, tls=True)[0]
     client = HttpClient(dict(PARAMS, host="localhost", port=port, ssl=True, **changes), "a server")
     if trusted:
@@ -95,7 +95,7 @@ def test_a_certificate_is_verified_unless_that_is_not_wanted(serve, changes, tru
     assert caught.value.facts["reason"] == "tls"
 
 
-def test_authorities_that_are_not_there_are_named():
+def test_a_missing_ca_file_is_reported():
     with pytest.raises(FleetError) as caught:
         HttpClient(dict(PARAMS, host="localhost", port=1, ssl=True, ca_path="/nowhere"), "a server")
     assert caught.value.facts["reason"] == "tls" and "ca_path" in str(caught.value)

@@ -17,10 +17,10 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import (
-    Answer,
     Probe,
+    ProbeResult,
     describe,
-    plain_version,
+    extract_version,
     wait_ready,
 )
 
@@ -86,26 +86,26 @@ def probe_of(port, scheme="http", host="127.0.0.1", **options):
         (None, ""),
     ],
 )
-def test_plain_version(text, version):
-    assert plain_version(text) == version
+def test_extract_version(text, version):
+    assert extract_version(text) == version
 
 
 @pytest.mark.parametrize(
     "answer,wanted,passes",
     [
-        (Answer(204, "1.4.3", ""), "1.4.3", True),
-        (Answer(200, "1.4.3", ""), "v1.4.3", True),
-        (Answer(204, "1.3.9", ""), "1.4.3", False),
-        (Answer(204, "1.4.30", ""), "1.4.3", False),
-        (Answer(503, "1.4.3", ""), "1.4.3", False),
-        (Answer(301, "1.4.3", ""), "1.4.3", False),
-        (Answer(204, "", ""), "1.4.3", False),
-        (Answer(204, "", ""), "", True),
-        (Answer(0, "", "refused"), "", False),
-        (Answer(401, "1.4.3", ""), "1.4.3", True),
-        (Answer(401, "1.3.9", ""), "1.4.3", False),
-        (Answer(401, "", ""), "", False),
-        (Answer(403, "1.4.3", ""), "1.4.3", False),
+        (ProbeResult(204, "1.4.3", ""), "1.4.3", True),
+        (ProbeResult(200, "1.4.3", ""), "v1.4.3", True),
+        (ProbeResult(204, "1.3.9", ""), "1.4.3", False),
+        (ProbeResult(204, "1.4.30", ""), "1.4.3", False),
+        (ProbeResult(503, "1.4.3", ""), "1.4.3", False),
+        (ProbeResult(301, "1.4.3", ""), "1.4.3", False),
+        (ProbeResult(204, "", ""), "1.4.3", False),
+        (ProbeResult(204, "", ""), "", True),
+        (ProbeResult(0, "", "refused"), "", False),
+        (ProbeResult(401, "1.4.3", ""), "1.4.3", True),
+        (ProbeResult(401, "1.3.9", ""), "1.4.3", False),
+        (ProbeResult(401, "", ""), "", False),
+        (ProbeResult(403, "1.4.3", ""), "1.4.3", False),
     ],
 )
 def test_passes(answer, wanted, passes):
@@ -125,19 +125,19 @@ def test_passes(answer, wanted, passes):
 )
 def test_a_version_in_the_body(serve, body, field, version):
     head = "HTTP/1.1 200 OK\r\nX-Influxdb-Version: 9.9.9\r\nContent-Length: {0}\r\n\r\n".format(len(body))
-    assert probe_of(serve(head.encode("ascii") + body), field=field).ask() == Answer(200, version, "")
+    assert probe_of(serve(head.encode("ascii") + body), field=field).ask() == ProbeResult(200, version, "")
 
 
-def test_answer_of_a_server(serve):
-    assert probe_of(serve(READY)).ask() == Answer(204, "1.4.3", "")
+def test_response_of_a_server(serve):
+    assert probe_of(serve(READY)).ask() == ProbeResult(204, "1.4.3", "")
 
 
 def test_another_header(serve):
     answer = b"HTTP/1.1 200 OK\r\nServer: CouchDB/2.1.1\r\nX-Couchdb: 2.1.1\r\nContent-Length: 2\r\n\r\n{}"
-    assert probe_of(serve(answer), header="X-CouchDB").ask() == Answer(200, "2.1.1", "")
+    assert probe_of(serve(answer), header="X-CouchDB").ask() == ProbeResult(200, "2.1.1", "")
 
 
-def test_a_server_that_asks_for_a_user_names_its_release_in_the_header(serve):
+def test_status_401_uses_the_version_header(serve):
     answer = b"HTTP/1.1 401 Unauthorized\r\nServer: CouchDB/3.4.3 (Erlang OTP/25)\r\n\r\n{\"error\":\"unauthorized\"}"
     probe = probe_of(serve(answer), header="Server", field="version", version="3.4.3")
     assert probe.passes(probe.ask())
@@ -153,12 +153,12 @@ def test_proxies_are_not_used(serve, monkeypatch):
 
 
 @pytest.mark.parametrize("answer", [b"", b"nonsense\r\n\r\n", b"HTTP/1.1 xyz\r\n\r\n"])
-def test_nonsense_is_no_answer(serve, answer):
+def test_invalid_http_is_no_response(serve, answer):
     found = probe_of(serve(answer)).ask()
     assert found.status == 0 and found.error
 
 
-def test_a_closed_port_is_no_answer():
+def test_a_closed_port_is_no_response():
     closed = socket.socket()
     closed.bind(("127.0.0.1", 0))
     port = closed.getsockname()[1]
@@ -168,7 +168,7 @@ def test_a_closed_port_is_no_answer():
     assert describe(found).startswith("no response (")
 
 
-def test_a_server_that_never_answers_is_given_up(serve):
+def test_a_silent_server_times_out(serve):
     listener = socket.socket()
     listener.bind(("127.0.0.1", 0))
     listener.listen(1)
@@ -179,7 +179,7 @@ def test_a_server_that_never_answers_is_given_up(serve):
 
 @pytest.mark.parametrize("certificate", [OWN, SERVER], ids=["alone", "after its key"])
 def test_tls_with_the_own_certificate(serve, certificate):
-    assert probe_of(serve(READY, tls=True), "https", certificate=certificate).ask() == Answer(204, "1.4.3", "")
+    assert probe_of(serve(READY, tls=True), "https", certificate=certificate).ask() == ProbeResult(204, "1.4.3", "")
 
 
 def test_tls_with_another_certificate(serve):
@@ -187,21 +187,21 @@ def test_tls_with_another_certificate(serve):
     assert found.status == 0 and "is not the one in" in found.error
 
 
-def test_tls_verified_by_an_authority(serve):
+def test_tls_verified_by_a_ca(serve):
     assert probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=OWN).ask().status == 204
 
 
-def test_tls_of_an_unknown_authority(serve):
+def test_tls_of_an_unknown_ca(serve):
     found = probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=ANOTHER).ask()
     assert found.status == 0 and "certificate" in found.error.lower()
 
 
-def test_a_missing_certificate_file_is_no_answer(serve):
+def test_a_missing_certificate_file_is_no_response(serve):
     assert "nonexistent" in probe_of(serve(READY, tls=True), "https", certificate="/nonexistent.pem").ask().error
 
 
 @pytest.mark.parametrize("url", ["127.0.0.1:8086", "ftp://127.0.0.1/", "http:///ping"])
-def test_what_is_no_url(url):
+def test_invalid_urls(url):
     with pytest.raises(FleetError):
         Probe(url)
 
@@ -226,7 +226,7 @@ class Script(object):
         self.time += seconds
 
 
-REFUSED, GOOD = Answer(0, "", "refused"), Answer(204, "1.4.3", "")
+REFUSED, GOOD = ProbeResult(0, "", "refused"), ProbeResult(204, "1.4.3", "")
 
 
 def wait(script, failing=lambda: ""):
@@ -239,22 +239,22 @@ def test_waits_as_long_as_needed_and_no_longer():
     assert script.asked == 4 and script.time == pytest.approx(0.03)
 
 
-def test_gives_up_in_time_with_the_last_answer():
-    script = Script(Answer(503, "1.4.3", ""))
+def test_gives_up_in_time_with_the_last_response():
+    script = Script(ProbeResult(503, "1.4.3", ""))
     with pytest.raises(FleetError) as caught:
         wait(script)
     assert "not ready after 10 seconds" in str(caught.value) and "status 503, version 1.4.3" in str(caught.value)
     assert script.time == pytest.approx(10.0, abs=0.1)
 
 
-def test_gives_up_at_once_when_it_cannot_come():
+def test_a_failed_service_ends_the_wait_early():
     script = Script(REFUSED)
     with pytest.raises(FleetError) as caught:
         wait(script, lambda: "the service failed")
     assert str(caught.value) == "version 1.4.3 did not come up: the service failed." and script.time == 0
 
 
-def test_an_answer_is_stronger_than_a_suspicion():
+def test_a_response_overrides_a_suspected_failure():
     script = Script(REFUSED, GOOD)
     wait(script, lambda: "the service crashes")
     assert script.asked == 2

@@ -14,7 +14,7 @@ import tarfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import content_of
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import client_of, recorded
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import client_of, recorded
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
 METASTORE = os.path.join(FIXTURES, "metastore")

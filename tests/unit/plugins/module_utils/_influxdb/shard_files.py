@@ -52,7 +52,7 @@ class Tsm(object):
         self.calls.append(argv)
         if self.fails:
             return Result(1, "", self.fails)
-        found = [place for place in conversion.places(argv[2]) if os.path.isfile(os.path.join(argv[2], place))]
+        found = [place for place in conversion.shard_paths(argv[2]) if os.path.isfile(os.path.join(argv[2], place))]
         for place in found:
             self.convert(os.path.join(argv[2], place), place)
         told = dict({"shards": len(found), "read": 3200, "written": 3200, "nan": 0}, **self.summary)

@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import client as influxdb_client
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import (
     Response,
     Transport,
     answer,
@@ -81,13 +81,13 @@ def test_a_failure_says_why(error, reason, words):
         (["[1]"], "server"),
     ],
 )
-def test_an_answer_with_an_error_or_without_sense_is_a_failure(lines, reason):
+def test_an_error_or_invalid_response_is_a_failure(lines, reason):
     with pytest.raises(FleetError) as caught:
         client_of(Transport({u"|SHOW USERS": lines})).query(u"SHOW USERS")
     assert caught.value.facts["reason"] == reason
 
 
-def test_an_error_after_the_first_rows_is_not_passed_over():
+def test_an_error_after_the_first_rows_is_not_skipped():
     lines = [answer(["key"], [["cpu"]]), '{"results":[{"error":"not executed"}]}']
     stream = client_of(Transport({u"m|SHOW SERIES": lines})).stream(u"SHOW SERIES", database="m")
     assert next(stream)["key"] == "cpu"
@@ -106,7 +106,7 @@ def test_rows_of_all_pieces_are_joined_and_read_by_column_name():
 
 @pytest.mark.parametrize("between", ["", "\n", "\r\n", " \n\n"])
 @pytest.mark.parametrize("length", [1, 7, 64, 10000])
-def test_an_answer_may_be_cut_anywhere(between, length):
+def test_a_response_may_be_split_anywhere(between, length):
     """0.10 and 0.11 write nothing between the pieces, later releases a line feed; the network does as it likes."""
     documents = [answer(["a"], [[number, u"}{\u20ac\n"]] * number, "m") for number in range(1, 40)]
     sent = between.join(documents + [""]).encode("utf-8")
@@ -115,7 +115,7 @@ def test_an_answer_may_be_cut_anywhere(between, length):
     assert [row["a"] for row in rows] == [number for number in range(1, 40) for _row in range(number)]
 
 
-def test_an_answer_that_ends_too_early_is_a_failure():
+def test_a_response_that_ends_too_early_is_a_failure():
     whole = answer(["a"], [[1]]).encode("ascii")
     stream = influxdb_client.Client(Sent([whole, whole[:-3]]), "http://db:8086", None).stream(u"Q")
     assert next(stream)["a"] == 1
@@ -142,15 +142,15 @@ class Sent(object):
         (exceptions.InfluxDBClientError(b'{"error":"create admin user first"}', 403), True),
     ],
 )
-def test_whether_the_server_asks_for_a_password(found, expected):
+def test_requires_authentication(found, expected):
     anonymous = Transport({u"|SHOW DATABASES": found})
-    assert client_of(Transport({}), anonymous).asks_for_password() is expected
+    assert client_of(Transport({}), anonymous).requires_authentication() is expected
 
 
-def test_a_server_that_fails_is_not_one_that_asks_for_a_password():
+def test_a_server_error_is_not_an_authentication_request():
     anonymous = Transport({u"|SHOW DATABASES": exceptions.InfluxDBServerError(b"boom")})
     with pytest.raises(FleetError):
-        client_of(Transport({}), anonymous).asks_for_password()
+        client_of(Transport({}), anonymous).requires_authentication()
 
 
 def test_ping_needs_a_version():
@@ -211,7 +211,7 @@ def test_certificates_are_verified(monkeypatch, changes, expected):
     assert settings["verify"] == expected
 
 
-def test_a_missing_authority_file_is_told_before_anything_is_sent(tmp_path):
+def test_a_missing_ca_file_is_reported_before_anything_is_sent(tmp_path):
     with pytest.raises(FleetError) as caught:
         influxdb_client.connect(dict(PARAMS, ssl=True, ca_path=str(tmp_path / "none.pem")))
     assert caught.value.facts["reason"] == "tls" and "none.pem" in str(caught.value)
@@ -227,7 +227,7 @@ def test_an_ipv6_address_gets_brackets(monkeypatch):
     assert request.url.startswith("http://[::1]:8086/")
 
 
-def test_a_missing_or_old_library_is_told(monkeypatch):
+def test_a_missing_or_old_library_is_reported(monkeypatch):
     monkeypatch.setattr(influxdb_client, "LIBRARY_VERSION", "5.2.3")
     with pytest.raises(FleetError) as caught:
         influxdb_client.connect(PARAMS)

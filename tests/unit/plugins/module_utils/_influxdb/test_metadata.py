@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import (
     Transport,
     answer,
     client_of,
@@ -31,7 +31,7 @@ def old():
     return client_of(recorded(metastore_files.ANSWERS))
 
 
-def test_what_0_11_tells(old):
+def test_metadata_of_0_11(old):
     found = metadata.read_metadata(old)
     databases = {database["name"]: database for database in found["databases"]}
     assert sorted(databases) == ["_internal", "app", "metrics", "odd name-db"]
@@ -51,7 +51,7 @@ def test_what_0_11_tells(old):
     ]
 
 
-def test_what_a_later_release_tells_of_odd_names(later):
+def test_unusual_names_in_later_versions(later):
     found = metadata.read_metadata(later)
     assert [database["name"] for database in found["databases"]] == ["_internal", "empty", "metrics", ODD]
     assert found["databases"][2]["retention_policies"][3]["shard_group_duration"] == "24h0m0s"

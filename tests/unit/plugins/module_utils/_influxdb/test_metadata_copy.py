@@ -46,7 +46,7 @@ def carry(monkeypatch):
     return run
 
 
-def test_an_empty_server_gets_everything_but_what_servers_keep_for_themselves(carry):
+def test_an_empty_server_gets_all_user_metadata(carry):
     server = Server([OWN])
     found = carry(server, replication=2, passwords={"reader": "it's"})
     assert server.done == [
@@ -60,13 +60,13 @@ def test_an_empty_server_gets_everything_but_what_servers_keep_for_themselves(ca
     assert found["made"][-1] == "READ for user reader on database metrics"
 
 
-def test_check_mode_and_a_second_time_make_nothing(carry):
+def test_check_mode_and_a_second_run_create_nothing(carry):
     server = Server()
     assert carry(server, True)["changed"] and server.done == []
     assert not carry(Server([METRICS], [READER, ROOT]))["changed"]
 
 
-def test_what_a_killed_run_left_out_is_made(carry):
+def test_an_interrupted_copy_resumes(carry):
     server = Server([dict(METRICS, retention_policies=[FOREVER], continuous_queries=[])], [dict(READER, grants={}), ROOT])
     carry(server)
     assert [text.split(u" ON")[0] for text in server.done] == [
@@ -93,13 +93,13 @@ def test_a_policy_keeps_points_longer_and_never_for_a_shorter_time(carry, here, 
     assert bool(found["different"]) is (expected is None)
 
 
-def test_policies_get_the_copies_that_are_wanted(carry):
+def test_policies_get_the_requested_replication_factor(carry):
     server = Server([METRICS], [READER, ROOT])
     carry(server, replication=3)
     assert server.done[0] == u'ALTER RETENTION POLICY "autogen" ON "metrics" REPLICATION 3' and len(server.done) == 2
 
 
-def test_what_is_there_and_differs_is_told_and_left(carry):
+def test_existing_differences_are_reported_and_kept(carry):
     users = [dict(READER, admin=True, grants={u"metrics": u"WRITE"}), ROOT]
     queries = [dict(QUERY, query=u"CREATE CONTINUOUS QUERY cq ON metrics BEGIN SELECT 2 END")]
     policies = [dict(FOREVER, default=False), dict(WEEK, default=True)]

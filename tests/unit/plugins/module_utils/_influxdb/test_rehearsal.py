@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import harmless, rehearse
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import isolating_environment, rehearse
 
 ME = pwd.getpwuid(os.getuid()).pw_name
 
@@ -51,33 +51,33 @@ def try_it(tmp_path):
     return run
 
 
-def test_a_server_that_comes_up_is_ended_and_nothing_of_it_stays(try_it):
+def test_a_started_server_is_stopped_and_removed(try_it):
     found = try_it(u"")
     assert (found["starts"], found["problem"]) == (True, "") and found["seconds"] < 5
 
 
-def test_what_its_log_says_is_told(try_it):
+def test_the_startup_error_is_reported(try_it):
     found = try_it(u"problem='open server: open service: stat /usr/share/types.db: no such file'")
     assert (found["starts"], found["problem"]) == (False, "run: open server: open service: stat /usr/share/types.db: no such file")
 
 
-def test_one_that_never_says_that_it_is_up(try_it):
+def test_startup_timeout(try_it):
     assert try_it(u"mute=1", timeout=1)["problem"] == "it was not up after 1 seconds"
 
 
-def test_a_staged_configuration_is_read_in_the_place_of_the_one_that_is_there(try_it, tmp_path):
+def test_a_staged_configuration_takes_precedence(try_it, tmp_path):
     staged = tmp_path / "staged"
     staged.write_bytes(b"problem=staged")
     assert try_it(u"", staged_config=str(staged))["problem"] == "run: staged"
 
 
-def test_a_setting_by_a_former_name_is_told(try_it):
+def test_a_deprecated_setting_is_reported(try_it):
     found = try_it(u"echo 'run: deprecated config option [cluster] replaced with [coordinator]'")
     assert found["starts"] and found["deprecated"].startswith("run: deprecated config option [cluster]")
     assert try_it(u"echo 'a deprecated thing'")["deprecated"] == ""
 
 
-def test_the_program_of_a_package_is_tried_and_nothing_of_it_stays(try_it, tmp_path):
+def test_the_binary_of_a_package_is_tried_and_nothing_of_it_stays(try_it, tmp_path):
     tree, package = tmp_path / "tree", str(tmp_path / "new.deb")
     (tree / "DEBIAN").mkdir(parents=True)
     (tree / "DEBIAN" / "control").write_bytes(b"Package: x\nVersion: 1\nArchitecture: all\nMaintainer: x <x@x>\nDescription: x\n")
@@ -92,13 +92,13 @@ def test_the_program_of_a_package_is_tried_and_nothing_of_it_stays(try_it, tmp_p
         try_it(u"", package=str(tmp_path / "seen"))
 
 
-def test_a_user_who_is_not_there(try_it):
+def test_unknown_user(try_it):
     with pytest.raises(FleetError) as caught:
         try_it(u"", user="no such user")
     assert "no user no such user" in str(caught.value)
 
 
-def test_no_address_of_a_configuration_stays_in_force():
-    found = harmless("/x")
+def test_all_configured_addresses_are_overridden():
+    found = isolating_environment("/x")
     for name in ("", "HTTP_", "ADMIN_", "GRAPHITE_0_", "GRAPHITE_19_", "UDP_3_", "COLLECTD_", "OPENTSDB_0_"):
         assert found["INFLUXDB_{0}BIND_ADDRESS".format(name)] == "127.0.0.1:0"

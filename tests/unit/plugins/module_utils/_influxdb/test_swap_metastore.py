@@ -119,7 +119,7 @@ def test_a_backup_that_is_stale_is_refused_before_anything_is_changed(host):
     assert host.running == OLD
 
 
-def test_metadata_that_changes_at_the_very_end_brings_the_old_release_back_with_it(host):
+def test_a_late_metadata_change_rolls_back_and_is_kept(host):
     host.changes_while_it_stops = True
     result = swap(host)
     assert (result["outcome"], result["reason"]) == ("restored", "metastore-stale")
@@ -128,7 +128,7 @@ def test_metadata_that_changes_at_the_very_end_brings_the_old_release_back_with_
 
 
 @pytest.mark.parametrize("behaviour", [swaps.CRASHES, swaps.MUTE])
-def test_a_new_release_that_does_not_come_up_leaves_the_old_metastore(host, behaviour):
+def test_a_new_version_that_does_not_come_up_leaves_the_old_metastore(host, behaviour):
     host.behaviour[NEW] = behaviour
     assert swap(host)["outcome"] == "restored"
     assert_old(host)
@@ -141,7 +141,7 @@ def test_a_restore_that_fails_leaves_the_old_metastore(host):
     assert_old(host)
 
 
-def test_the_way_back_of_a_release_that_served_never_lets_the_old_one_start_empty(host):
+def test_the_rollback_of_a_version_that_served_never_lets_the_old_one_start_empty(host):
     assert swap(host)["outcome"] == "swapped"
     for folder in ("data", "wal"):
         host.shard(folder, "app", "default", "9")
@@ -157,7 +157,7 @@ def test_the_way_back_of_a_release_that_served_never_lets_the_old_one_start_empt
     assert swap(host, state="restored")["outcome"] == "unchanged"
 
 
-def test_the_old_release_that_somebody_started_on_the_new_metastore_does_not_count_as_back(host):
+def test_the_old_version_on_the_new_metastore_is_not_rolled_back(host):
     assert swap(host)["outcome"] == "swapped"
     host.version, host.running = OLD + "-1", ""
     host.put("etc/influxdb.conf", "old", 0o640)
@@ -188,7 +188,7 @@ def test_killed_at_every_effect(tmp_path, monkeypatch, host, behaviour, state):
     assert at > 30
 
 
-def test_a_way_back_that_is_killed_and_not_wanted_any_more(tmp_path, monkeypatch):
+def test_upgrade_after_an_interrupted_rollback(tmp_path, monkeypatch):
     """At no effect is the half of the metadata that was put back taken for what the node held."""
     at = 0
     while True:

@@ -54,7 +54,7 @@ def swap(host, **changes):
 
 def assert_converted(host):
     assert host.running == NEW
-    assert host.folders.work().due() == [] and not host.folders.work().is_unproved()
+    assert host.folders.work().due() == [] and not host.folders.work().is_unverified()
     assert os.path.isfile(host.folders.path("data.dbfleet-b1", ONE))
 
 
@@ -73,7 +73,7 @@ def test_shards_are_converted_while_the_service_is_down(host):
     assert swap(host)["outcome"] == "unchanged"
 
 
-def test_what_cannot_be_converted_is_refused_before_anything_is_changed(host):
+def test_unconvertible_shards_are_refused_before_any_change(host):
     os.unlink(host.folders.program)
     with pytest.raises(FleetError) as error:
         swap(host)
@@ -81,7 +81,7 @@ def test_what_cannot_be_converted_is_refused_before_anything_is_changed(host):
     assert "stop" not in host.calls and host.running == OLD
 
 
-def test_points_in_a_log_bring_the_old_release_back_which_empties_it(host):
+def test_unflushed_wal_points_cause_a_rollback_that_flushes_them(host):
     host.folders.put("wal/{0}/00.000001.wal".format(ONE))
     host.folders.before = host.folders.now()
     result = swap(host)
@@ -89,7 +89,7 @@ def test_points_in_a_log_bring_the_old_release_back_which_empties_it(host):
     assert_as_before(host)
 
 
-def test_a_program_that_fails_leaves_the_old_release_with_its_shards(host):
+def test_a_binary_that_fails_leaves_the_old_version_with_its_shards(host):
     host.folders.tsm.fails = "unsupported value type *tsdb.Value"
     result = swap(host)
     assert result["outcome"] == "restored" and "unsupported value type" in result["error"]
@@ -97,13 +97,13 @@ def test_a_program_that_fails_leaves_the_old_release_with_its_shards(host):
 
 
 @pytest.mark.parametrize("behaviour", [swaps.CRASHES, swaps.MUTE])
-def test_a_new_release_that_does_not_come_up_leaves_the_former_files(host, behaviour):
+def test_a_new_version_that_does_not_come_up_leaves_the_former_files(host, behaviour):
     host.behaviour[NEW] = behaviour
     assert swap(host)["outcome"] == "restored"
     assert_as_before(host)
 
 
-def test_the_way_back_keeps_what_was_written_since(host):
+def test_the_rollback_keeps_what_was_written_since(host):
     assert swap(host)["outcome"] == "swapped"
     host.folders.put("wal/{0}/_00001.wal".format(ONE))
     result = swap(host, state="restored")
@@ -113,7 +113,7 @@ def test_the_way_back_keeps_what_was_written_since(host):
     assert swap(host, state="restored")["outcome"] == "unchanged"
 
 
-def test_a_way_back_that_has_shards_to_put_back_is_not_done(host):
+def test_rollback_is_unfinished_while_shards_need_restoring(host):
     assert swap(host)["outcome"] == "swapped"
     host.version, host.running = OLD + "-1", ""
     host.put("etc/influxdb.conf", "old", 0o640)
@@ -154,7 +154,7 @@ def test_killed_at_every_effect(tmp_path, monkeypatch, behaviour, state):
     assert inside == 12
 
 
-def test_a_new_release_that_was_started_on_half_of_the_shards_is_not_done(host):
+def test_a_new_version_that_was_started_on_half_of_the_shards_is_not_done(host):
     """As when the machine restarts in the middle of a conversion."""
 
     def dies():

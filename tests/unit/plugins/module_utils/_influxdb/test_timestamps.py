@@ -30,6 +30,6 @@ def test_times_are_exact(text, nanoseconds):
 
 
 @pytest.mark.parametrize("text", ["", "now", "2026-11-21", "2026-13-21T06:50:00Z", "2026-11-21T06:50:00", u"\xe9"])
-def test_what_is_no_time_is_refused(text):
+def test_invalid_times_are_refused(text):
     with pytest.raises(FleetError):
         parse_time(text)

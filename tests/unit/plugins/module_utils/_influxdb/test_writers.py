@@ -59,5 +59,5 @@ def test_clients_of_all_data_nodes_are_added_up():
         (u"/run/influxdb.sock", u"/run/influxdb.sock", u""),
     ],
 )
-def test_user_and_address_are_told_apart(name, address, user):
+def test_user_and_address_are_split(name, address, user):
     assert writers.address_and_user(name) == (address, user)

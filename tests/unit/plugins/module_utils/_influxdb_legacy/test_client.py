@@ -35,13 +35,13 @@ def failure(function, *arguments):
 
 
 @pytest.mark.parametrize("release", ["0.7.3", "0.8.3"])
-def test_the_release_is_read_without_credentials(running, release):
+def test_the_version_is_read_without_credentials(running, release):
     running.node.release = release
     assert connect(running.params()).version() == release
     assert running.seen == [("/ping", None)]
 
 
-def test_a_server_that_does_not_say_its_release_is_told(running):
+def test_a_server_that_does_not_say_its_version_is_reported(running):
     running.node.release = ""
     assert failure(connect(running.params()).version).facts["reason"] == "server"
 
@@ -53,7 +53,7 @@ def test_credentials_are_in_the_header(running, monkeypatch):
 
 
 @pytest.mark.parametrize("changes", [{"password": "with:colon"}, {"username": "a:b", "password": "with:colon"}])
-def test_a_colon_which_these_releases_cannot_read_in_the_header_goes_into_the_query(running, changes):
+def test_a_colon_which_these_versions_cannot_read_in_the_header_goes_into_the_query(running, changes):
     connect(running.params(**changes)).databases()
     [(path, header)] = running.seen
     assert header is None and path.endswith("p=with%3Acolon")
@@ -69,7 +69,7 @@ def test_a_password_in_the_query_is_in_no_error(running):
 
 
 @pytest.mark.parametrize("changes", [{"username": None, "password": None}, {"password": "wrong"}])
-def test_refused_credentials_are_told(running, changes):
+def test_refused_credentials_are_reported(running, changes):
     error = failure(connect(running.params(**changes)).databases)
     assert error.facts["reason"] == "credentials" and "cluster administrator" in str(error)
     assert PASSWORD not in str(error)
@@ -95,14 +95,14 @@ def test_refused_credentials_are_told(running, changes):
         (406, "", "server", "nothing"),
     ],
 )
-def test_an_error_in_plain_text_becomes_what_it_means(running, code, text, reason, words):
+def test_plain_text_errors_get_a_reason(running, code, text, reason, words):
     running.node.answers["POST", "/cluster/shard_spaces/test"] = (code, text)
     error = failure(connect(running.params()).create_space, "test", LONG_TERM)
     assert error.facts["reason"] == reason and words in str(error)
     assert "responded with {0} to POST /cluster/shard_spaces/test".format(code) in str(error) and text.strip() in str(error)
 
 
-def test_the_migration_answers_that_it_runs_with_an_empty_object(running):
+def test_an_empty_object_means_a_running_migration(running):
     running.node.migrating = [(202, ""), (403, "{}"), (400, "{}")]
     migrate = connect(running.params()).migrate
     assert (migrate("0s"), migrate("1s")) == (True, False)
@@ -110,12 +110,12 @@ def test_the_migration_answers_that_it_runs_with_an_empty_object(running):
     assert running.node.pauses == ["0s", "1s", "banana"]
 
 
-def test_what_is_no_json_is_told(running):
+def test_invalid_json_is_reported(running):
     running.node.answers["GET", "/db"] = (200, "<html>")
     assert failure(connect(running.params()).databases).facts["reason"] == "server"
 
 
-def test_a_query_is_asked_in_microseconds(running):
+def test_queries_use_microseconds(running):
     running.node.answers["GET", "/db/test/series"] = (200, '[{"name":"cpu","columns":["time","count"],"points":[[0,26000]]}]')
     found = connect(running.params()).query("test", u'select count("v\xe9") from /.*/')
     assert found == [{"name": "cpu", "columns": ["time", "count"], "points": [[0, 26000]]}]
@@ -123,13 +123,13 @@ def test_a_query_is_asked_in_microseconds(running):
 
 
 @pytest.mark.parametrize("text", ["Couldn't look up columns", "Couldn't find series: cpu", "Couldn't look up columns for series: cpu"])
-def test_a_series_that_the_server_does_not_know_is_an_empty_answer(running, text):
+def test_a_series_that_the_server_does_not_know_is_an_empty_response(running, text):
     running.node.answers["GET", "/db/test/series"] = (400, text)
     assert connect(running.params()).query("test", "select * from cpu") == []
 
 
 @pytest.mark.parametrize(("code", "text"), [(500, "Couldn't look up columns"), (400, "Error at 1:5. syntax error"), (200, "[")])
-def test_what_the_server_could_not_answer_is_no_empty_answer(running, code, text):
+def test_a_query_error_is_not_an_empty_result(running, code, text):
     running.node.answers["GET", "/db/test/series"] = (code, text)
     assert failure(connect(running.params()).query, "test", "select * from cpu").facts["reason"] == "server"
 
@@ -152,7 +152,7 @@ def test_continuous_queries_are_their_texts(running):
         ("new", (0, 7), False),
     ],
 )
-def test_only_releases_of_the_time_are_asked(version, oldest, good):
+def test_only_legacy_versions_are_accepted(version, oldest, good):
     if good:
         client.require_legacy(version, oldest)
     else:

@@ -121,14 +121,14 @@ BUCKET = {"database": "test", "start": WEEK, "end": 2 * WEEK}
         ("a", "", {"a": "v"}, 2),
     ],
 )
-def test_a_column_that_some_series_lack_is_counted_in_few_questions(there, having, columns, questions):
+def test_a_column_that_some_series_lack_is_counted_in_few_queries(there, having, columns, questions):
     client = Refusing(having, names=list(there))
     counts = counting.count(client, BUCKET, {name: {columns[name]} - {"w"} for name in columns}, {})
     assert counts == {name: {"v": 1} for name in having}
     assert len(client.asked) == questions
 
 
-def test_many_names_are_asked_for_in_parts():
+def test_many_names_are_queried_in_parts():
     names = [u"server{0}.load.average.{1}".format(number, "x" * 20) for number in range(300)]
     client = Refusing(names, names=names + ["other"])
     counts = counting.count(client, BUCKET, dict({name: {"v"} for name in names}, other=set()), {})
@@ -136,7 +136,7 @@ def test_many_names_are_asked_for_in_parts():
     assert len(client.asked) == 8 and max(len(text) for text in client.asked) < counting.REGEX_LENGTH + 200
 
 
-def test_another_refusal_is_not_passed_over():
+def test_another_refusal_is_not_skipped():
     client = Client()
 
     def query(_database, _statement):
@@ -181,11 +181,11 @@ def test_a_database_has_no_buckets_for_shards_of_another():
     assert [(bucket["database"], bucket["end"]) for bucket in found] == [("other", WEEK), ("test", 4 * WEEK)]
 
 
-def test_columns_are_asked_for_by_the_parts_of_a_bucket_that_shards_have():
+def test_columns_are_queried_by_the_parts_of_a_bucket_that_shards_have():
     bucket = {"database": "test", "start": WEEK, "end": 2 * WEEK}
     spans = [(None, WEEK, 8 * DAY), ("test", 8 * DAY, 9 * DAY), ("other", 10 * DAY, 11 * DAY), (None, 0, 90 * DAY)]
-    assert counting.pieces(bucket, spans) == [(WEEK, 8 * DAY), (8 * DAY, 9 * DAY), (9 * DAY, 2 * WEEK)]
-    assert counting.pieces(dict(bucket, start=None), [(None, -DAY, DAY)]) == [(None, DAY), (DAY, 2 * WEEK)]
+    assert counting.split_at_shards(bucket, spans) == [(WEEK, 8 * DAY), (8 * DAY, 9 * DAY), (9 * DAY, 2 * WEEK)]
+    assert counting.split_at_shards(dict(bucket, start=None), [(None, -DAY, DAY)]) == [(None, DAY), (DAY, 2 * WEEK)]
 
 
 def test_a_column_that_only_an_older_shard_shows_is_counted():
@@ -198,7 +198,7 @@ def test_a_column_that_only_an_older_shard_shows_is_counted():
     assert fingerprint(client)["fingerprint"]["totals"]["values"] == 3
 
 
-def test_what_is_asked_is_what_both_releases_understand():
+def test_queries_work_on_both_versions():
     client = Client()
     fingerprint(client)
     bounds = "where time > 1401321599999999u and time < 1401580799999999u"
@@ -208,7 +208,7 @@ def test_what_is_asked_is_what_both_releases_understand():
     ]
 
 
-def test_numbers_for_people():
+def test_totals():
     taken = fingerprint(Client())["fingerprint"]
     assert taken["totals"] == {
         "databases": 1,
@@ -227,14 +227,14 @@ def test_numbers_for_people():
     assert json.loads(json.dumps(taken)) == taken
 
 
-def test_metadata_alone_asks_for_no_data():
+def test_metadata_level_queries_no_data():
     client = Client()
     result = fingerprint(client, level="metadata")
     assert client.asked == [] and set(result["fingerprint"]["totals"]) == {"databases", "cluster_admins", "users", "continuous_queries"}
     assert (result["equal"], result["changed"], result["difference_count"]) == (None, False, 0)
 
 
-def test_more_is_no_loss_and_less_is_one():
+def test_only_lower_counts_are_losses():
     before = fingerprint(Client())["fingerprint"]
     client = Client(names=["test", "new"])
     for number, equal in ((4, True), (3, True), (2, False)):
@@ -247,13 +247,13 @@ def test_more_is_no_loss_and_less_is_one():
     ]
 
 
-def test_a_series_of_which_nothing_is_left_is_one_sentence():
+def test_a_lost_series_is_reported_once():
     before = fingerprint(Client())["fingerprint"]
     result = fingerprint(Client(answers={}), baseline=before)
     assert result["differences"] == ['Database "test", series "cpu": 3 rows before, none after']
 
 
-def test_a_database_that_is_gone_is_not_asked():
+def test_a_database_that_is_gone_is_not_queried():
     before = fingerprint(Client())["fingerprint"]
     client = Client(names=[], admins=["ca"])
     result = fingerprint(client, baseline=before, max_differences=2)
@@ -264,7 +264,7 @@ def test_a_database_that_is_gone_is_not_asked():
     assert (result["difference_count"], result["additions"], client.asked) == (5, ['Cluster administrator "ca"'], [])
 
 
-def test_the_budget_ends_the_counting_and_is_told():
+def test_the_budget_ends_the_counting_and_is_reported():
     client = Client(spans=[(None, MAY_29 - WEEK * number, MAY_29 - WEEK * (number - 1)) for number in range(4)])
     taken = fingerprint(client, row_budget=3)["fingerprint"]
     assert (taken["totals"]["buckets"], taken["totals"]["covered"], taken["totals"]["values"]) == (4, 3, 9)
@@ -280,7 +280,7 @@ def test_counts_of_a_series_that_comes_in_parts_are_added():
 
 
 @pytest.mark.parametrize("column", ["a.b", 'a"b', "a\\b", ""])
-def test_columns_that_cannot_be_asked_for_are_read(column):
+def test_columns_that_cannot_be_queried_are_read(column):
     client = Client()
     client.answers["select *"][0].update(columns=["sequence_number", column, "time"], points=[[1, None, 5], [2, False, 5], [3, "", 5]])
     assert fingerprint(client)["fingerprint"]["totals"]["values"] == 2
@@ -296,7 +296,7 @@ def test_a_regular_expression_for_one_name(name):
     assert not re.search(counting.one_of(["a.b"])[1:-1], "axb")
 
 
-def test_what_is_no_fingerprint_is_refused():
+def test_an_invalid_baseline_is_refused():
     taken = fingerprint(Client())["fingerprint"]
     empty = binascii.hexlify(zlib.compress(b"{}"))
     for content in (None, "", "x", u"\xe9", taken["content"][:-2], taken["content"] + "0", taken["content"][2:], empty):
@@ -317,7 +317,7 @@ def test_options_that_cannot_be_used(changes, words):
     assert words in str(failure(fingerprint, Client(), **changes))
 
 
-def test_another_release_is_refused():
+def test_another_version_is_refused():
     client = Client()
     client.version = lambda: "1.4.3"
     assert failure(fingerprint, client).facts["reason"] == "release"

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, RotatingLog
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 
 RECORDED = ["{0:05d}".format(number) for number in range(1, 14)]
 
@@ -36,7 +36,7 @@ def test_a_recorded_migration_is_understood(tmp_path):
     log = read(tmp_path, recorded("log-migration.txt"))
     assert sorted(log.attempts) == RECORDED
     assert all(attempt.databases == {"test", "other"} and not attempt.errors for attempt in log.attempts.values())
-    assert (log.begun, log.run.last, log.tells) == (1, "00001", True)
+    assert (log.begun, log.run.last, log.is_usable) == (1, "00001", True)
     assert log.has_ended(dict.fromkeys(RECORDED, True)) and not log.has_ended(dict.fromkeys(RECORDED, False))
 
 
@@ -46,7 +46,7 @@ def test_a_recorded_migration_that_had_nothing_to_do_changes_nothing(tmp_path):
     assert (log.begun, log.run.last, log.has_ended(dict.fromkeys(RECORDED, True))) == (2, "00001", True)
 
 
-def test_it_reads_on_where_it_was_and_waits_for_the_end_of_a_line(tmp_path):
+def test_reading_resumes_and_waits_for_complete_lines(tmp_path):
     log = read(tmp_path, [real.BEGUN])
     with io.open(log.path, "ab") as stream:
         stream.write(real.migrating("00003").encode("ascii"))
@@ -58,7 +58,7 @@ def test_it_reads_on_where_it_was_and_waits_for_the_end_of_a_line(tmp_path):
     assert (log.begun, list(log.attempts)) == (1, ["00003"])
 
 
-def test_a_log_that_was_made_anew_is_read_from_its_beginning(tmp_path):
+def test_a_replaced_log_is_read_from_the_start(tmp_path):
     log = read(tmp_path, [real.WARNING] * 9 + [real.BEGUN] + real.migrated("00003"))
     (tmp_path / "log.txt").unlink()
     log.update()
@@ -67,10 +67,10 @@ def test_a_log_that_was_made_anew_is_read_from_its_beginning(tmp_path):
     assert (log.begun, sorted(log.attempts)) == (2, ["00002", "00003"])
 
 
-def test_a_log_that_is_not_there_tells_nothing(tmp_path):
+def test_a_log_that_is_missing_reports_nothing(tmp_path):
     log = read(tmp_path)
     log.update()
-    assert (log.exists, log.tells, log.is_running({"00001": False})) == (False, False, None)
+    assert (log.exists, log.is_usable, log.is_running({"00001": False})) == (False, False, None)
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_errors_belong_to_the_last_migration_of_a_shard(tmp_path, lines, errors)
     assert len(log.attempts["00003"].errors) == errors
 
 
-def test_errors_outside_of_a_migration_are_nobodys(tmp_path):
+def test_errors_outside_a_migration_are_ignored(tmp_path):
     log = read(tmp_path, [real.OTHER_ERROR, real.BEGUN, real.skipped("00003"), real.OTHER_ERROR] + real.migrated("00002"))
     assert not log.attempts["00002"].errors and not log.run.errors
 
@@ -119,11 +119,11 @@ NONE, ALL = {"00001": False, "00002": False}, {"00001": True, "00002": True}
         ([real.BEGUN, real.migrating("00003")], {"00002": True}, True),
     ],
 )
-def test_whether_it_runs_is_told_from_log_and_markers(tmp_path, lines, marks, at_work):
+def test_running_state_comes_from_log_and_markers(tmp_path, lines, marks, at_work):
     assert read(tmp_path, [real.STARTED] + lines).is_running(marks) is at_work
 
 
-def test_the_folder_without_a_name_of_the_repository_is_understood_too(tmp_path):
+def test_the_directory_without_a_name_of_the_repository_is_understood_too(tmp_path):
     lines = [line.replace("github.com/influxdb/influxdb/", "") for line in [real.BEGUN] + real.migrated("00003")]
     assert read(tmp_path, lines).attempts["00003"].databases == {"test"}
 
@@ -142,7 +142,7 @@ def whole(folders):
     return log
 
 
-def test_what_was_put_away_is_read_in_the_order_of_its_lines(tmp_path):
+def test_rotated_logs_are_read_in_order(tmp_path):
     folders = real.Folders(tmp_path)
     folders.log([real.BEGUN])
     for number in range(6):
@@ -157,7 +157,7 @@ def test_what_was_put_away_is_read_in_the_order_of_its_lines(tmp_path):
     assert MigrationLog(folders.log_file).run is None
 
 
-def test_nothing_is_read_twice_and_nothing_lost_when_midnight_comes(tmp_path):
+def test_rotation_neither_repeats_nor_loses_lines(tmp_path):
     folders = real.Folders(tmp_path)
     folders.log([real.BEGUN, real.migrating("00003")])
     log = whole(folders)
@@ -172,7 +172,7 @@ def test_nothing_is_read_twice_and_nothing_lost_when_midnight_comes(tmp_path):
 
 
 @pytest.mark.parametrize("name", ["log.txt.1", "log.txt.0001", "log.txt.001.gz", "old.txt.001"])
-def test_other_files_beside_the_log_are_none_of_it(tmp_path, name):
+def test_unrelated_files_beside_the_log_are_ignored(tmp_path, name):
     folders = real.Folders(tmp_path)
     folders.log([real.BEGUN])
     os.rename(folders.log_file, str(tmp_path / name))
@@ -198,7 +198,7 @@ def test_the_log_counts_from_a_day_before_the_first_marker(tmp_path, marked, age
     assert whole(folders).begun == begun
 
 
-def test_a_log_that_was_only_put_away_counts_too(tmp_path):
+def test_a_rotated_log_alone_is_enough(tmp_path):
     folders = real.Folders(tmp_path)
     folders.log([real.BEGUN])
     put_away(folders, 1, 864000)
@@ -206,7 +206,7 @@ def test_a_log_that_was_only_put_away_counts_too(tmp_path):
     assert whole(folders).begun == 1
 
 
-def test_without_log_and_folders_nothing_is_told(tmp_path):
+def test_without_log_and_directories_nothing_is_reported(tmp_path):
     log = RotatingLog(str(tmp_path / "none" / "log.txt"), str(tmp_path / "none"))
     log.update()
-    assert (log.exists, log.tells, log.run) == (False, False, None)
+    assert (log.exists, log.is_usable, log.run) == (False, False, None)

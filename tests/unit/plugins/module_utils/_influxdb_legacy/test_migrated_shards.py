@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migrated_shards import MigratedShards
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 
 ALL = ["00001", "00002", "00003"]
 EACH = 106
@@ -93,7 +93,7 @@ def test_all_are_removed_and_counted(folders):
     assert sorted(os.listdir(place(folders, "shard_db_v2"))) == ALL + ["00004"]
 
 
-def test_what_is_removed_stays_removed(folders):
+def test_removal_is_idempotent(folders):
     remove(folders)
     assert remove(folders) == {"changed": False, "shards": [], "bytes": 0, "removed": []}
 
@@ -105,7 +105,7 @@ def test_a_node_without_old_shards_is_left_alone(tmp_path):
     assert shards(none).look() == {"changed": False, "shards": [], "bytes": 0, "removed": [], "reason": None, "refusal": None}
 
 
-def test_a_look_and_check_mode_remove_nothing(folders):
+def test_inspection_and_check_mode_remove_nothing(folders):
     before = tree(folders)
     look, foreseen = shards(folders).look(), remove(folders, True)
     assert (look["changed"], look["reason"], look["refusal"]) == (False, None, None)
@@ -129,7 +129,7 @@ def test_shards_of_which_none_is_migrated_are_no_success(tmp_path):
     assert refusal(folders).facts["reason"] == "unmarked"
 
 
-def test_a_folder_that_is_no_shard_is_not_removed(folders):
+def test_a_directory_that_is_no_shard_is_not_removed(folders):
     os.mkdir(place(folders, "shard_db", "kept"))
     assert refusal(folders).facts["unmarked"] == ["kept"]
 
@@ -141,17 +141,17 @@ def test_nothing_is_removed_while_a_migration_runs(folders):
     assert remove(folders)["changed"] is True
 
 
-def test_a_log_that_tells_nothing_any_more_is_no_obstacle(folders):
+def test_a_log_without_the_migration_does_not_block_removal(folders):
     os.remove(folders.log_file)
     assert remove(folders)["removed"] == ALL
 
 
-def test_nothing_is_removed_without_the_raft_folder(folders):
+def test_nothing_is_removed_without_the_raft_directory(folders):
     shutil.rmtree(os.path.join(folders.path, "raft"))
     assert refusal(folders).facts["reason"] == "raft-missing"
 
 
-def test_markers_alone_are_not_believed_where_no_new_shard_holds_data(folders):
+def test_markers_alone_are_not_trusted_where_no_new_shard_holds_data(folders):
     shutil.rmtree(place(folders, "shard_db_v2", "00004"))
     error = refusal(folders)
     assert error.facts["reason"] == "not-migrated" and "data in 3 shards of 0.7" in str(error)
@@ -177,7 +177,7 @@ def test_old_shards_without_data_need_no_new_ones(folders):
     [[real.database("test"), real.WRITE_FAILED, real.done("test")], []],
     ids=["errors", "no database"],
 )
-def test_markers_that_the_log_speaks_against_are_not_believed(folders, lines):
+def test_log_errors_override_markers(folders, lines):
     folders.log([real.BEGUN, real.migrating("00003")] + lines + [real.skipped("00002"), real.skipped("00001")])
     error = refusal(folders)
     assert error.facts["reason"] == "not-migrated" and "00003" in str(error)
@@ -191,7 +191,7 @@ def test_errors_in_the_log_of_yesterday_count_too(folders):
     assert error.facts["reason"] == "not-migrated" and "00003" in str(error)
 
 
-def test_a_linked_folder_of_all_shards_is_what_it_points_to(folders, tmp_path, monkeypatch):
+def test_a_linked_shard_directory_is_followed(folders, tmp_path, monkeypatch):
     """A rename to where the link is could lead to another file system."""
     large = os.path.realpath(str(tmp_path / "large"))
     os.rename(place(folders, "shard_db"), large)
@@ -225,7 +225,7 @@ def test_a_link_in_a_shard_is_removed_and_not_what_it_points_to(folders, tmp_pat
     assert (tmp_path / "precious" / "file").exists()
 
 
-def test_what_is_to_be_removed_cannot_be_exchanged_for_a_link(folders, tmp_path):
+def test_a_shard_cannot_be_replaced_by_a_link_during_removal(folders, tmp_path):
     os.symlink(str(tmp_path / "raft"), place(folders, "shard_db.migrated"))
     assert refusal(folders).facts["reason"] == "place"
 
@@ -262,7 +262,7 @@ def test_a_removal_that_is_killed_never_leaves_half_a_shard_to_the_server(folder
 
 @pytest.mark.parametrize("function", [(os, "mkdir"), (os, "chmod"), (os, "rename"), (shutil, "rmtree"), (os, "rmdir")])
 @pytest.mark.parametrize("after", [0, 1, 2])
-def test_a_removal_goes_on_wherever_it_was_killed(folders, monkeypatch, function, after):
+def test_a_removal_continues_wherever_it_was_killed(folders, monkeypatch, function, after):
     with monkeypatch.context() as patch:
         kill(patch, function, after)
         try:
@@ -275,7 +275,7 @@ def test_a_removal_goes_on_wherever_it_was_killed(folders, monkeypatch, function
     assert os.listdir(place(folders, "shard_db")) == [] and shards(folders).look()["shards"] == []
 
 
-def test_what_cannot_be_removed_is_told_with_what_was(folders, monkeypatch):
+def test_a_failed_removal_lists_the_removed_shards(folders, monkeypatch):
     original = shutil.rmtree
 
     def stuck(path):
@@ -293,7 +293,7 @@ def test_what_cannot_be_removed_is_told_with_what_was(folders, monkeypatch):
     assert remove(folders)["removed"] == ["00001", "00002"]
 
 
-def test_what_cannot_be_moved_was_not_changed(folders, monkeypatch):
+def test_a_failed_rename_changes_nothing(folders, monkeypatch):
     def refuse(*_paths):
         raise OSError(13, "Permission denied", "x")
 
@@ -304,13 +304,13 @@ def test_what_cannot_be_moved_was_not_changed(folders, monkeypatch):
     assert (caught.value.facts["changed"], caught.value.facts["removed"]) == (False, []) and tree(folders) == before
 
 
-def test_what_somebody_else_put_aside_stays(folders):
+def test_unrelated_files_in_the_removal_directory_stay(folders):
     folders.write("db/shard_db.migrated/notes.txt", b"x")
     assert remove(folders)["removed"] == ALL
     assert os.listdir(place(folders, "shard_db.migrated")) == ["notes.txt"]
 
 
-def test_a_look_does_not_hide_what_cannot_be_read(folders):
+def test_inspection_reports_read_errors(folders):
     shutil.rmtree(os.path.join(folders.path, "raft"))
     folders.write("raft", b"no folder")
     with pytest.raises(FleetError, match="cannot be read"):

@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.m
     go_duration,
 )
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_migrate_data
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import folders as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy.server import (
     PASSWORD,
     Node,
@@ -47,7 +47,7 @@ STARTS = (202, "")
         (u"1s", "1s"),
     ],
 )
-def test_the_pause_is_a_duration_of_go(text, expected):
+def test_pause_is_a_go_duration(text, expected):
     assert go_duration(text) == expected
 
 
@@ -144,7 +144,7 @@ def test_a_running_migration_is_joined(setting):
     assert (result["changed"], result["started"]) == (True, False)
 
 
-def test_a_joined_migration_that_leaves_shards_out_is_told(setting):
+def test_a_joined_migration_that_leaves_shards_out_is_reported(setting):
     setting.folders.log([real.BEGUN, real.migrating("00003"), real.NOT_OPENED])
     setting.node.migrating = [RUNS]
     setting.steps = [lambda: setting.folders.migrate("00002", "00001")]
@@ -165,7 +165,7 @@ def prove(setting, *shards):
     setting.folders.migrate(*shards)
 
 
-def test_what_is_proved_is_left_alone(setting):
+def test_a_verified_migration_is_unchanged(setting):
     prove(setting, "00003", "00002", "00001")
     result = setting.ensure()
     assert (result["changed"], result["started"]) == (False, None)
@@ -188,27 +188,27 @@ def test_check_mode_predicts_and_starts_nothing(setting):
 
 
 @pytest.mark.parametrize("version", ["0.7.3", "0.8.4", "0.8.8", "0.8.0rc5", "1.4.3"])
-def test_other_releases_do_not_migrate(setting, version):
+def test_other_versions_do_not_migrate(setting, version):
     setting.node.release = version
     error = setting.failure(check_mode=True)
     assert (error.facts["reason"], error.facts["version"]) == ("release", version) and "0.8.3" in str(error)
 
 
-def test_an_empty_raft_folder_is_told_before_the_start(setting, tmp_path):
+def test_an_empty_raft_directory_is_reported_before_the_start(setting, tmp_path):
     (tmp_path / "raft" / "log").unlink()
     error = setting.failure()
     assert error.facts["reason"] == "raft-missing" and "/raft" in str(error)
     assert setting.node.changes() == []
 
 
-def test_a_server_that_knows_no_database_has_lost_its_raft_folder(setting):
+def test_a_server_that_knows_no_database_has_lost_its_raft_directory(setting):
     setting.node.databases = []
     error = setting.failure()
     assert error.facts["reason"] == "raft-missing" and "no database" in str(error)
     assert setting.node.changes() == []
 
 
-def test_a_server_that_lacks_a_database_of_0_7_is_told(setting):
+def test_a_server_that_lacks_a_database_of_0_7_is_reported(setting):
     error = setting.failure(databases=["test", "lost"])
     assert error.facts["reason"] == "raft-missing" and "is missing lost" in str(error)
     assert setting.ensure(databases=["other", "test"], check_mode=True)["changed"] is True
@@ -228,7 +228,7 @@ def test_markers_without_a_log_prove_nothing(setting):
 
 
 @pytest.mark.parametrize("lines", [None, [real.WARNING]])
-def test_without_a_log_that_tells_nothing_is_started(setting, tmp_path, lines):
+def test_migration_needs_a_usable_log(setting, tmp_path, lines):
     (tmp_path / "log.txt").unlink()
     if lines:
         setting.folders.log(lines)
@@ -254,7 +254,7 @@ def test_errors_in_the_log_are_no_success(setting):
     assert setting.ensure()["changed"] is False
 
 
-def test_shards_that_were_left_out_are_told(setting):
+def test_shards_that_were_left_out_are_reported(setting):
     def work():
         setting.folders.migrate("00003")
         setting.folders.log([real.migrating("00002"), real.NOT_OPENED])
@@ -270,7 +270,7 @@ def test_shards_that_were_left_out_are_told(setting):
     assert setting.ensure()["changed"] is True
 
 
-def test_a_marker_with_something_else_in_it_is_none(setting):
+def test_a_marker_with_other_content_is_invalid(setting):
     setting.folders.mark("00001", content=b"")
 
     def work():
@@ -282,27 +282,27 @@ def test_a_marker_with_something_else_in_it_is_none(setting):
     assert (error.facts["reason"], error.facts["unmarked"]) == ("unmarked", ["00001"])
 
 
-def test_a_folder_that_cannot_be_read_is_told(setting):
+def test_a_directory_that_cannot_be_read_is_reported(setting):
     setting.steps = [lambda: setting.folders.log([real.NO_FOLDER])]
     error = setting.failure()
     assert error.facts["reason"] == "unmarked" and "no such file" in str(error)
 
 
 @pytest.mark.parametrize("answer", [STARTS, RUNS])
-def test_a_start_that_the_log_does_not_show_is_told(setting, answer):
+def test_a_start_that_the_log_does_not_show_is_reported(setting, answer):
     setting.node.migrating = [answer]
     setting.node.on_migrate = None
     error = setting.failure()
     assert error.facts["reason"] == "not-started" and setting.now == 1011.0
 
 
-def test_a_server_that_was_started_again_is_told_at_once(setting):
+def test_a_server_that_was_started_again_is_reported_at_once(setting):
     setting.steps = [lambda: setting.folders.migrate("00003"), lambda: setting.folders.log([real.STARTED])]
     error = setting.failure()
     assert error.facts["reason"] == "interrupted" and "1 of 3" in str(error) and setting.now == 1002.0
 
 
-def test_a_server_that_died_is_told_at_once(setting):
+def test_a_server_that_died_is_reported_at_once(setting):
     setting.steps = [lambda: setattr(setting.node, "release", "")]
     error = setting.failure()
     assert error.facts["reason"] == "server" and setting.now == 1001.0
@@ -326,17 +326,17 @@ def test_the_limit_leaves_the_migration_running(setting):
     }
 
 
-def test_nobody_waits_longer_than_the_limit(setting):
+def test_waiting_respects_the_limit(setting):
     assert setting.failure(limit=2.5).facts["reason"] == "limit" and setting.now == 1002.5
 
 
-def test_a_limit_of_nothing_starts_it_and_looks_once(setting):
+def test_limit_zero_starts_and_polls_once(setting):
     error = setting.failure(limit=0)
     assert error.facts["reason"] == "limit" and error.facts["progress"]["seconds_left"] is None
     assert setting.now == 1000.0 and len(setting.node.pauses) == 1
 
 
-def test_the_waiting_can_be_called_piece_by_piece(setting):
+def test_waiting_can_span_several_calls(setting):
     migration = setting.migration()
     migration.start()
     for _attempt in range(2):
@@ -358,21 +358,21 @@ def test_a_migration_that_must_not_be_started_is_waited_for(setting):
 
 
 @pytest.mark.parametrize("lines", [[], [real.BEGUN, real.STARTED]], ids=["never begun", "server started again"])
-def test_nothing_is_started_where_it_must_not_be(setting, lines):
+def test_start_false_starts_nothing(setting, lines):
     setting.folders.log(lines)
     error = setting.failure(start=False)
     assert error.facts["reason"] == "interrupted" and "0 of 3" in str(error)
     assert setting.node.changes() == [] and setting.now == 1000.0
 
 
-def test_a_migration_that_left_shards_out_is_not_started_anew_where_it_must_not_be(setting):
+def test_start_false_does_not_restart_an_incomplete_migration(setting):
     setting.folders.log([real.BEGUN, real.migrating("00003"), real.NOT_OPENED])
     setting.folders.migrate("00002", "00001")
     assert setting.failure(start=False).facts["unmarked"] == ["00003"]
     assert setting.node.changes() == []
 
 
-def test_errors_are_told_when_the_migration_is_over_and_not_amid_it(setting):
+def test_errors_are_reported_after_the_migration_finishes(setting):
     setting.folders.log([real.BEGUN, real.migrating("00003"), real.database("test"), real.WRITE_FAILED, real.done("test")])
     setting.folders.mark("00003")
     assert setting.failure(start=False, limit=3).facts["reason"] == "limit"
@@ -401,7 +401,7 @@ def test_the_log_of_yesterday_counts_too(setting):
     assert setting.ensure(start=False)["progress"]["shards_done"] == 3
 
 
-def test_midnight_may_come_while_it_is_waited(setting):
+def test_the_log_may_rotate_while_waiting(setting):
     def midnight():
         setting.folders.log([real.done("test"), real.migrating("00002"), real.database("test")])
         put_away(setting, 1)
@@ -415,7 +415,7 @@ def test_midnight_may_come_while_it_is_waited(setting):
     assert error.facts["reason"] == "log-errors" and error.facts["lines"] == [real.OTHER_ERROR] * 20
 
 
-def test_the_module_keeps_the_password_to_itself(setting):
+def test_the_module_hides_the_password(setting):
     prove(setting, "00003", "00002", "00001")
     result = influxdb_migrate_data.migrate(setting.params(), False)
     assert result["changed"] is False and PASSWORD not in json.dumps(result)

@@ -32,7 +32,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
         u"/^m\xe9/",
     ],
 )
-def test_expressions_of_go_are_taken(regex):
+def test_go_expressions_are_accepted(regex):
     check_regex(regex)
 
 
@@ -109,7 +109,7 @@ def test_bad_expressions_are_refused(regex, words):
         (u"/^\xe9/", u"/^\xe9a/", "covers"),
     ],
 )
-def test_how_two_expressions_stand_to_each_other(one, other, expected):
+def test_relation_of_two_expressions(one, other, expected):
     assert relation(one, other) == expected
     turned = {"covers": "within", "within": "covers"}.get(expected, expected)
     assert relation(other, one) == turned

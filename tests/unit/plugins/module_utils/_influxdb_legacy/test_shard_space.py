@@ -13,7 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
     duration,
     findings,
     from_server,
-    meaning,
+    normalized,
     ordered,
     retention,
     to_server,
@@ -46,7 +46,7 @@ def test_durations_are_numbers(text, expected):
 
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7D", "1h30m", "zz", "-1d", "0d", "0.0h", "inf", "7 d", "7us"])
-def test_what_the_server_would_misread_is_no_duration(text):
+def test_durations_that_the_server_misreads_are_refused(text):
     with pytest.raises(FleetError) as caught:
         duration(text, "shard_duration")
     assert caught.value.facts["reason"] == "duration" and repr(text) in str(caught.value)
@@ -74,7 +74,7 @@ def test_only_a_retention_may_be_endless(text, expected):
     ],
 )
 def test_two_ways_to_write_one_space_mean_the_same(changes, same):
-    assert (meaning(from_server(dict(SHORT_TERM, **changes))) == meaning(from_server(SHORT_TERM))) is same
+    assert (normalized(from_server(dict(SHORT_TERM, **changes))) == normalized(from_server(SHORT_TERM))) is same
 
 
 def test_the_server_has_its_own_names():
@@ -121,7 +121,7 @@ def kinds(spaces, data_age=None):
         ),
     ],
 )
-def test_what_is_wrong_with_the_order_is_found(spaces, expected):
+def test_ordering_problems_are_found(spaces, expected):
     assert kinds(spaces) == expected
 
 

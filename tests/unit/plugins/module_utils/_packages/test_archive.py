@@ -69,14 +69,14 @@ class Host(object):
         self.binary = str(tmpdir.mkdir("bin").join("influxd"))
         os.symlink("../opt/influxd", self.binary)
         self.manager = ArchiveManager(self.binary, self.state, run)
-        self.before = files.survey(str(self.opt))
+        self.before = files.tree_listing(str(self.opt))
 
     def stage_rollback(self):
         archives, wanted = staging.wanted_here("influxdb-cluster", "1.1.2", run=run, binary=self.binary)
         return staging.obtain([staging.Cache(archives), staging.Installed(archives)], wanted, self.state + "/stage", archives)
 
     def is_as_before(self):
-        return files.survey(str(self.opt)) == self.before and self.manager.installed("") == (OLD, True)
+        return files.tree_listing(str(self.opt)) == self.before and self.manager.installed("") == (OLD, True)
 
     def upgraded(self):
         return sorted(one.basename for one in self.opt.listdir() if one.read_binary() == executable(NEW))

@@ -30,7 +30,7 @@ INDEX_END = HEADER + 16 + 16 * struct.unpack_from(">I", RPM, HEADER + 8)[0]
 
 
 def assert_rejected_or_well_typed(content):
-    about = parsed(rpm_file.read_about, content, FleetError)
+    about = parsed(rpm_file.read_metadata, content, FleetError)
     assert about is None or all(isinstance(text, str) for text in [about.name, about.arch] + about.files)
 
 

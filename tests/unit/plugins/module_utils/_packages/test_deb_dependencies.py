@@ -92,23 +92,23 @@ class Node(object):
         return Result(0, "1.0", "")
 
 
-def test_what_is_missing_is_told_all_at_once():
+def test_all_unmet_dependencies_are_reported():
     found = deb_dependencies.unmet(package(), [], Node(SAID))
     assert [(one["relation"], one["found"]) for one in found] == PROBLEMS
 
 
-def test_a_package_that_goes_first_is_no_conflict():
+def test_a_displaced_package_is_no_conflict():
     found = deb_dependencies.unmet(package(), ["influxdb-client"], Node(SAID))
     assert "conflicts with influxdb-client" not in [one["relation"] for one in found] and len(found) == len(PROBLEMS) - 1
 
 
-def test_what_dpkg_refuses_for_another_reason_is_told_too():
+def test_other_dpkg_errors_are_reported():
     said = "dpkg: error processing archive s.deb (--install):\n package architecture (armhf) does not match system (amd64)\n"
     expected = [{"relation": "", "found": "package architecture (armhf) does not match system (amd64)"}]
     assert deb_dependencies.unmet(package(), [], Node(said, rc=1)) == expected
 
 
-def test_depends_is_asked_for_as_pre_depends():
+def test_depends_is_tested_as_pre_depends():
     node = Node()
     relations = {"Pre-Depends": "a", "Depends": "b (>= 2), c | d", "Conflicts": "e", "Replaces": "f"}
     assert deb_dependencies.unmet(package(relations=relations), [], node) == []
@@ -124,7 +124,7 @@ def test_packages_with_the_same_files():
     ]
 
 
-def test_files_that_dpkg_puts_elsewhere():
+def test_diverted_files():
     found = deb_dependencies.diverted(["/usr/bin/influx", "/usr/bin/influxd"], SEARCHED.splitlines())
     assert found == [{"path": "/usr/bin/influxd", "to": "/usr/bin/influxd.real"}]
 

@@ -77,14 +77,14 @@ def test_another_dpkg_is_waited_for():
     assert len(packages.asked) == 3 and len(sleeps) == 2
 
 
-def test_but_not_for_ever():
+def test_waiting_for_the_lock_is_limited():
     sleeps = []
     with pytest.raises(FleetError):
         dpkg([(2, LOCKED)], sleeps).install("/stage/influxdb.deb")
     assert 290 <= sum(sleeps) <= 310
 
 
-def test_one_that_does_not_end_is_called_that():
+def test_a_timeout_is_reported():
     with pytest.raises(FleetError) as caught:
         dpkg([(None, "Unpacking influxdb")]).install("/stage/influxdb.deb")
     assert "timed out" in str(caught.value)
@@ -121,7 +121,7 @@ def test_changed_at(tmp_path):
     assert packages.changed_at("other") == 0.0
 
 
-def test_only_what_is_there_is_removed():
+def test_only_installed_packages_are_removed():
     there = Result(0, "install ok installed\t1.6.7", "")
     packages = dpkg([(0, "")], run=lambda argv: there if argv[-1] == "influxdb-client" else Result(1, "", ""))
     packages.remove(["influxdb-client", "other"])

@@ -22,5 +22,5 @@ def test_a_file_that_is_a_mount_cannot_be_replaced(tmp_path):
     mounts = tmp_path / "mountinfo"
     mounts.write_text(MOUNTS.format(tmp_path))
     for name, expected in [("etc/influxdb.conf", True), ("with blank", True), ("link", True), ("plain", False), ("missing", False)]:
-        found = installable.fixed([str(tmp_path / name)], [], str(mounts))
+        found = installable.unreplaceable([str(tmp_path / name)], [], str(mounts))
         assert [one["why"] for one in found] == ["mounted"] * expected, name

@@ -66,11 +66,11 @@ def build(folder, control=CONTROL, conffiles=u"/etc/influxdb/influxdb.conf\n"):
 )
 def test_a_package_that_is_offered_is_read_and_not_kept(tmp_path, extra, conffiles, expected):
     apt = Apt(build(tmp_path, CONTROL + extra, conffiles))
-    facts = repository.offered(WANTED, Debs(apt))
+    facts = repository.describe_candidate(WANTED, Debs(apt))
     assert (facts["name"], facts["version"], facts["package_version"], facts["arch"]) == ("influxdb", "1.4.3", "1.4.3-1", "amd64")
     assert (facts["installed_size"], facts["conffiles"]) == expected
     assert facts["size"] == os.path.getsize(apt.package)
-    assert facts["sha256"] == staging.sha256(apt.package)
+    assert facts["sha256"] == staging.digest_of(apt.package)
     assert not os.path.exists(apt.folder)
 
 
@@ -84,7 +84,7 @@ def test_a_package_that_is_offered_is_read_and_not_kept(tmp_path, extra, conffil
 def test_a_package_that_is_not_the_wanted_one_is_refused(tmp_path, control, madison, expected):
     apt = Apt(build(tmp_path, control), madison)
     with pytest.raises(FleetError) as caught:
-        repository.offered(WANTED, Debs(apt))
+        repository.describe_candidate(WANTED, Debs(apt))
     assert expected in str(caught.value)
     assert "What to do: " in str(caught.value)
     assert caught.value.facts["reason"] == "package-repository"

@@ -34,7 +34,7 @@ class Node(object):
 
     def __call__(self, argv):
         if "--test" in argv:
-            self.shown = rpm_file.read_about(argv[-1])
+            self.shown = rpm_file.read_metadata(argv[-1])
             return Result(self.rc, "", self.said)
         if "-qf" in argv:
             return Result(0, self.owners, "")
@@ -52,7 +52,7 @@ def relations(node, **changes):
     return [(one["relation"], one["found"]) for one in rpm_dependencies.obstacles(package(**changes), node)["unmet"]]
 
 
-def test_what_is_missing_or_in_the_way():
+def test_missing_dependencies_and_conflicts():
     node = Node(SAID, rc=5)
     assert relations(node, files=["/usr/bin/influxd"]) == [
         ("depends on nosuch", "no installed package provides nosuch >= 4.2"),
@@ -63,16 +63,16 @@ def test_what_is_missing_or_in_the_way():
     assert (node.shown.version, node.shown.relations) == ("0:1.4.3-1", {"Requires": "nosuch >= 4.2"})
 
 
-def test_suse_has_a_name_of_its_own_for_it():
+def test_suse_dependency_names():
     assert "depends on shadow-utils" not in [one[0] for one in relations(Node(SAID, rc=5, installed=["shadow"]))]
 
 
-def test_an_installed_package_that_does_not_want_it():
+def test_a_conflict_declared_by_an_installed_package():
     said = "error: Failed dependencies:\n\tinfluxdb conflicts with (installed) influxdb-data-1.2.0-1.x86_64\n"
     assert relations(Node(said, rc=1)) == [("conflicts with influxdb-data-1.2.0-1.x86_64", "influxdb-data-1.2.0-1.x86_64 is installed")]
 
 
-def test_what_rpm_refuses_for_another_reason_is_told_too():
+def test_other_rpm_errors_are_reported():
     said = "\tpackage influxdb-1.4.3-1.aarch64 is intended for a different architecture\n"
     assert relations(Node(said, rc=1)) == [("", "package influxdb-1.4.3-1.aarch64 is intended for a different architecture")]
 

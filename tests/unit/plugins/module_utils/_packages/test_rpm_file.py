@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._packag
 
 
 def test_a_package_of_rpmbuild():
-    about = rpm_file.read_about(REAL)
+    about = rpm_file.read_metadata(REAL)
     assert (about.name, about.version, about.arch, about.installed_size) == ("influxdb", "0:1.4.3-1", "x86_64", 3047)
     assert about.relations == {
         "Requires": "/bin/sh, coreutils, shadow-utils >= 4.1",
@@ -34,22 +34,22 @@ def test_a_package_of_rpmbuild():
     assert about.conffiles == ["/etc/influxdb/influxdb.conf"]
 
 
-def test_its_archive():
+def test_archive_entries():
     found = {entry.path: entry.content.read() for entry in rpm_file.entries(archive_of(REAL))}
     assert found["/usr/bin/alias"] == b"influxd" and found["/etc/influxdb/influxdb.conf"].startswith(b"[meta]")
     assert sorted([found["/usr/bin/influxd"], found["/usr/bin/same"]]) == [b"", bytes(bytearray(3000))]
 
 
-def test_what_is_left_unread_is_skipped():
+def test_unread_content_is_skipped():
     assert len(list(rpm_file.entries(archive_of(REAL)))) == 5
 
 
 @pytest.mark.parametrize("length", [0, 95, 100, 200, 2000])
-def test_one_that_ends_early_is_no_package(tmp_path, length):
+def test_a_truncated_package_is_refused(tmp_path, length):
     with io.open(REAL, "rb") as whole:
         (tmp_path / "cut.rpm").write_bytes(whole.read(length))
     with pytest.raises(FleetError, match="is not a readable rpm package"):
-        rpm_file.read_about(str(tmp_path / "cut.rpm"))
+        rpm_file.read_metadata(str(tmp_path / "cut.rpm"))
 
 
 # One file of 255 bytes, of which none is there.
@@ -57,12 +57,12 @@ SHORT = b"070701" + b"0" * 48 + b"000000ff" + b"0" * 32 + b"00000002" + b"0" * 8
 
 
 @pytest.mark.parametrize("archive, why", [(b"07070X" + b"0" * 104, "4 GiB"), (b"", "no end"), (SHORT, "within a file")])
-def test_what_is_wrong_with_an_archive(archive, why):
+def test_malformed_archives(archive, why):
     with pytest.raises(ValueError, match=why):
         list(rpm_file.entries(io.BytesIO(archive)))
 
 
-def test_what_is_written_is_read_again(tmp_path):
+def test_write_and_read_round_trip(tmp_path):
     files = []
     for path, mode in [("/etc/a.conf", 0o640), ("/usr/bin/program", 0o755), ("/usr/lib/ghost", 0o600)]:
         source = tmp_path / os.path.basename(path)
@@ -76,7 +76,7 @@ def test_what_is_written_is_read_again(tmp_path):
     header = dict(rpm_file.relation_tags(relations), NAME="influxdb", VERSION="1.3.9", RELEASE="1", ARCH="x86_64", POSTIN=u"echo \xe4\n")
     package = str(tmp_path / "made.rpm")
     rpm_file.write(package, header, files)
-    about = rpm_file.read_about(package)
+    about = rpm_file.read_metadata(package)
     assert (about.version, about.relations, about.conffiles) == ("1.3.9-1", relations, ["/etc/a.conf"])
     assert about.files == ["/etc/a.conf", "/usr/bin/link", "/usr/bin/program", "/usr/lib/ghost"]
     assert header_of(package)["FILEGROUPNAME"] == ["influxdb", "root", "influxdb", "influxdb"]
@@ -85,7 +85,7 @@ def test_what_is_written_is_read_again(tmp_path):
     assert sorted(os.listdir(str(tmp_path))) == ["a.conf", "ghost", "link", "made.rpm", "program"]
 
 
-def test_a_file_that_becomes_shorter_is_noticed(tmp_path, monkeypatch):
+def test_a_file_that_becomes_shorter_is_detected(tmp_path, monkeypatch):
     (tmp_path / "log").write_bytes(b"x" * 10)
     really = os.lstat
 

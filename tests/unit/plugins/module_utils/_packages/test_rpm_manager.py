@@ -58,7 +58,7 @@ def test_fields():
     assert Node().rpm().fields(REAL) == Fields("influxdb", "0:1.4.3-1")
 
 
-def test_older_releases_and_old_digests_are_no_reason_to_refuse():
+def test_older_versions_and_old_digests_are_no_reason_to_refuse():
     node = Node()
     node.rpm().install(REAL)
     assert node.asked == [INSTALL + [REAL]]
@@ -83,13 +83,13 @@ def test_a_version_that_a_failed_script_left_on_record_is_forgotten():
     assert node.asked[0] == ["rpm", "-e", "--justdb", "--noscripts", "--nodeps", "influxdb-1.3.9-1"]
 
 
-def test_only_what_is_there_is_removed():
+def test_only_installed_packages_are_removed():
     node = Node()
     node.rpm().remove(["influxdb", "other"])
     assert node.asked == [["rpm", "-e", "influxdb"]]
 
 
-def test_when_it_was_installed():
+def test_installation_time():
     node = Node()
     node.other["%{INSTALLTIME}\n"] = "1510000000\n"
     assert node.rpm().changed_at("influxdb") == 1510000000.0

@@ -28,7 +28,7 @@ def node(tmp_path, monkeypatch):
     return Node(tmp_path / "root", monkeypatch)
 
 
-def test_what_a_package_holds(node):
+def test_package_contents(node):
     packages = node.packages()
     assert packages.fields(REAL) == {"name": "influxdb", "version": "0:1.4.3-1", "arch": "x86_64"}
     assert packages.file_name(packages.fields(REAL)) == "influxdb-1.4.3-1.x86_64.rpm"
@@ -56,7 +56,7 @@ def test_the_installed_files_become_a_package_again(node, tmp_path):
     made, real = header_of(result["path"]), header_of(REAL)
     for tag in ("NAME", "EPOCH", "VERSION", "RELEASE", "ARCH", "POSTIN", "POSTINPROG", "LICENSE", "SUMMARY"):
         assert made[tag] == real[tag], tag
-    assert rpm_file.About(made).relations == rpm_file.About(real).relations
+    assert rpm_file.Metadata(made).relations == rpm_file.Metadata(real).relations
     assert node.packages().members(result["path"])["/etc/influxdb/influxdb.conf"] == hashlib.sha256(b"mine\n").hexdigest()
     assert staging.obtain([source], WANTED, str(tmp_path / "d"), node.packages()) == dict(result, changed=False)
 
@@ -75,7 +75,7 @@ def test_only_configuration_may_be_missing(node, tmp_path, lost, why):
             obtain()
 
 
-def test_what_is_not_installed_cannot_be_packed(node, tmp_path):
+def test_a_missing_package_cannot_be_rebuilt(node, tmp_path):
     node.answers["rpm"] = Result(1, "package influxdb is not installed\n", "")
     with pytest.raises(FleetError, match="not installed"):
         staging.obtain([staging.Installed(node.packages())], WANTED, str(tmp_path / "d"), node.packages())
@@ -85,10 +85,10 @@ def test_a_damaged_package_is_found(node, tmp_path):
     with open(REAL, "rb") as whole:
         (tmp_path / "cut.rpm").write_bytes(whole.read()[:-60])
     with pytest.raises(FleetError, match="cannot be read completely"):
-        staging.prove(str(tmp_path / "cut.rpm"), WANTED, node.packages())
+        staging.verify(str(tmp_path / "cut.rpm"), WANTED, node.packages())
 
 
-def test_downloads_that_were_kept(node, tmp_path):
+def test_cached_downloads(node, tmp_path):
     folder = node.root + "/var/cache/yum/x86_64/6/influxdb/packages"
     os.makedirs(folder)
     for name in ("influxdb-1.4.3-1.x86_64.rpm", "influxdb-data-1.4.3-1.x86_64.rpm"):
@@ -109,11 +109,11 @@ v | influxdb | package | 1.4.3-1 | x86_64 | influxdb
 
 
 @pytest.mark.parametrize("text, older", [("1.4.2-1\n1.4.3-1\n", ["1.4.2-1"]), (YUM, ["1.4.2-1"]), (ZYPPER, [])])
-def test_what_repositories_offer(text, older):
+def test_repository_versions(text, older):
     assert rpm_rebuild.versions(text, "influxdb") == older + ["1.4.3-1"]
 
 
-def test_the_tool_that_is_there_downloads(node):
+def test_download_uses_the_available_tool(node):
     asked = []
 
     def run(argv):
@@ -126,7 +126,7 @@ def test_the_tool_that_is_there_downloads(node):
             return Result(0, "", "")
         return node(argv)
 
-    found = repository.offered(WANTED, rpm_rebuild.Rpms(run))
+    found = repository.describe_candidate(WANTED, rpm_rebuild.Rpms(run))
     assert (found["version"], found["package_version"], found["installed_size"]) == ("1.4.3", "0:1.4.3-1", 3047)
     assert found["conffiles"] == {"/etc/influxdb/influxdb.conf": '[meta]\n  dir = "/var/lib/influxdb/meta"\n'}
     assert "zypper" not in asked

@@ -81,7 +81,7 @@ def no_leftovers(dest):
 
 
 @needs_dpkg
-def test_a_file_is_proved_copied_and_used_again(tmp_path):
+def test_a_file_is_verified_copied_and_used_again(tmp_path):
     path, dest = build(tmp_path), str(tmp_path / "s" / "stage")
     wanted = WANTED._replace(sha256=digest(path))
     source = staging.File(path, REAL)
@@ -122,7 +122,7 @@ def test_content_is_read_once_and_not_at_all_where_a_digest_vouches_for_it(tmp_p
 @needs_dpkg
 @pytest.mark.parametrize("name", ["influxdb_1.3.9-1_amd64.deb", "given.deb"])
 @pytest.mark.parametrize("through", ["", "link"])
-def test_a_file_that_lies_in_the_folder_is_not_copied(tmp_path, monkeypatch, name, through):
+def test_a_file_that_lies_in_the_directory_is_not_copied(tmp_path, monkeypatch, name, through):
     (tmp_path / "stage").mkdir()
     path, dest = build(tmp_path / "stage", name), str(tmp_path / "stage")
     os.symlink(path, str(tmp_path / "link"))
@@ -137,7 +137,7 @@ def test_a_file_that_lies_in_the_folder_is_not_copied(tmp_path, monkeypatch, nam
 
 @needs_dpkg
 @pytest.mark.parametrize("harm", ["digest", "note", "file", "other"])
-def test_what_is_kept_is_made_anew_if_it_is_not_right(tmp_path, harm):
+def test_an_invalid_staged_package_is_replaced(tmp_path, harm):
     path, dest = build(tmp_path), str(tmp_path / "stage")
     source = staging.File(path, REAL)
     kept = staging.obtain([source], WANTED, dest, REAL)["path"]
@@ -154,7 +154,7 @@ def test_what_is_kept_is_made_anew_if_it_is_not_right(tmp_path, harm):
 
 
 @needs_dpkg
-def test_a_package_made_here_serves_although_another_was_published(tmp_path):
+def test_a_rebuilt_package_is_reused_despite_the_published_digest(tmp_path):
     dest = str(tmp_path)
     path = build(tmp_path, "influxdb_1.3.9-1_amd64.deb")
     record = {"name": "influxdb", "version": "1.3.9-1", "arch": "amd64", "sha256": digest(path), "source": "rebuilt"}
@@ -189,14 +189,14 @@ def test_another_package_is_refused(tmp_path, wanted, control):
 @pytest.mark.parametrize("version", ["1.3.9", "1.3.9-1", "1:1.3.9-1"])
 def test_a_version_is_named_in_any_of_three_ways(tmp_path, version):
     path = build(tmp_path, control=CONTROL.replace("1.3.9-1", "1:1.3.9-1"))
-    record = staging.prove(path, WANTED._replace(version=version), REAL)
+    record = staging.verify(path, WANTED._replace(version=version), REAL)
     assert REAL.file_name(record) == "influxdb_1%3a1.3.9-1_amd64.deb"
 
 
 @needs_dpkg
 def test_a_version_of_two_numbers_is_named_by_the_second(tmp_path):
     path = build(tmp_path, control=CONTROL.replace("1.3.9-1", "1.2.4-c1.2.5"))
-    assert staging.prove(path, WANTED._replace(version="1.2.5"), REAL)["version"] == "1.2.4-c1.2.5"
+    assert staging.verify(path, WANTED._replace(version="1.2.5"), REAL)["version"] == "1.2.4-c1.2.5"
 
 
 @needs_dpkg
@@ -204,18 +204,18 @@ def test_a_version_of_two_numbers_is_named_by_the_second(tmp_path):
 def test_content_that_ends_early_is_found(tmp_path, control):
     program = os.urandom(1 << 20)
     path = build(tmp_path, control=control, program=program)
-    staging.prove(path, WANTED, REAL)
+    staging.verify(path, WANTED, REAL)
     assert REAL.members(path) == {"/usr/bin/influxd": hashlib.sha256(program).hexdigest()}
     with open(path, "rb+") as stream:
         stream.truncate(1 << 19)
     with pytest.raises(FleetError, match="read completely"):
-        staging.prove(path, WANTED, REAL)
+        staging.verify(path, WANTED, REAL)
 
 
-def test_what_is_no_package_is_refused(tmp_path):
+def test_an_invalid_package_is_refused(tmp_path):
     answer = Result(2, "", "dpkg-deb: error: 'x' is not a Debian format archive")
     with pytest.raises(FleetError, match="not a Debian format archive"):
-        staging.prove("x", WANTED, Debs(lambda argv: answer))
+        staging.verify("x", WANTED, Debs(lambda argv: answer))
 
 
 @needs_dpkg
@@ -252,7 +252,7 @@ class Apt(object):
 
 
 @needs_dpkg
-def test_the_repository_is_asked_for_the_exact_version(tmp_path):
+def test_the_repository_is_queried_the_exact_version(tmp_path):
     apt, dest = Apt(build(tmp_path)), str(tmp_path / "stage")
     predicted = staging.obtain([staging.Repository(Debs(apt))], WANTED, dest, Debs(apt), check_mode=True)
     assert (predicted["version"], predicted["source"], apt.downloads) == ("1.3.9-1", "repository", [])
@@ -266,7 +266,7 @@ def test_the_repository_is_asked_for_the_exact_version(tmp_path):
     "apt, why",
     [(Apt(madison=""), "no version"), (Apt(madison=MADISON.replace("1.3.9", "1.3.90")), "1.3.90-1"), (Apt(), "Failed to fetch")],
 )
-def test_why_the_repository_has_it_not(tmp_path, apt, why):
+def test_repository_errors(tmp_path, apt, why):
     with pytest.raises(FleetError) as caught:
         staging.obtain([staging.Repository(Debs(apt))], WANTED, str(tmp_path / "stage"), Debs(apt))
     assert why in caught.value.facts["tried"]["repository"]
@@ -343,7 +343,7 @@ def test_the_installed_files_become_a_package_again(tmp_path, machine):
     "known, lost, why",
     [(True, "/srv/gone", None), (True, "/usr/bin/influxd", "/usr/bin/influxd"), (False, "/srv/gone", "/srv/gone")],
 )
-def test_a_folder_that_was_moved_away_is_no_lost_file(tmp_path, machine, known, lost, why):
+def test_a_directory_that_was_moved_away_is_no_lost_file(tmp_path, machine, known, lost, why):
     machine.listed += "/srv\n/srv/gone\n"
     os.makedirs(machine.root + "/srv/gone")
     if known:
@@ -376,7 +376,7 @@ def test_owners_are_kept(tmp_path, machine):
         (lambda machine: setattr(machine, "status", "unknown ok not-installed"), "not-installed"),
     ],
 )
-def test_why_a_package_cannot_be_made(tmp_path, machine, change, why):
+def test_rebuild_errors(tmp_path, machine, change, why):
     change(machine)
     for check_mode in (True, False):
         with pytest.raises(FleetError) as caught:
@@ -385,7 +385,7 @@ def test_why_a_package_cannot_be_made(tmp_path, machine, change, why):
     assert not os.path.exists(str(tmp_path / "d"))
 
 
-def test_a_package_on_hold_is_as_good(tmp_path, machine):
+def test_a_held_package_can_be_rebuilt(tmp_path, machine):
     machine.status = "hold ok installed"
     assert staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine), check_mode=True)["source"] == "rebuilt"
 
@@ -397,7 +397,7 @@ def test_another_installed_version_is_no_source(tmp_path, machine):
 
 
 @needs_dpkg
-def test_a_program_that_changes_meanwhile_is_noticed_and_nothing_stays(tmp_path, machine):
+def test_a_binary_that_changes_meanwhile_is_detected_and_nothing_stays(tmp_path, machine):
     dest = str(tmp_path / "d")
 
     def run(argv):
@@ -413,21 +413,21 @@ def test_a_program_that_changes_meanwhile_is_noticed_and_nothing_stays(tmp_path,
 
 
 @needs_dpkg
-def test_what_a_killed_run_left_is_removed(tmp_path, machine):
+def test_leftovers_of_a_killed_run_are_removed(tmp_path, machine):
     dest = str(tmp_path / "d")
     write(dest + "/.package-abc/tree/x")
     staging.obtain([machine.source()], WANTED, dest, Debs(machine))
     assert no_leftovers(dest)
 
 
-def test_what_cannot_be_packed_is_named(tmp_path):
+def test_unsupported_file_types_are_reported(tmp_path):
     os.mkfifo(str(tmp_path / "pipe"))
     with pytest.raises(FleetError, match="pipe is neither"):
         deb_rebuild.copy_tree([("/pipe", str(tmp_path / "pipe"))], str(tmp_path / "tree"))
 
 
 @pytest.mark.parametrize("installed", ["amd64", "all"])
-def test_a_package_is_wanted_for_the_node_whatever_the_installed_one_is_for(installed):
+def test_architecture_defaults_to_that_of_the_node(installed):
     answers = {"dpkg": "amd64\n", "dpkg-query": "install ok installed\n1.3.9-1\n{0}\n\n".format(installed)}
     found = staging.wanted_here(
         "influxdb", "1.4.3", run=lambda argv: Result(0 if argv[0] in answers else 127, answers.get(argv[0], ""), "")
@@ -452,13 +452,13 @@ def test_listed_files_follow_diversions():
     ]
 
 
-def test_room_is_demanded(tmp_path):
+def test_disk_space_is_required(tmp_path):
     staging.require_disk_space(str(tmp_path), 1)
     with pytest.raises(FleetError, match="free for"):
         staging.require_disk_space(str(tmp_path), 1 << 62)
 
 
-def test_all_reasons_are_told(tmp_path):
+def test_all_reasons_are_reported(tmp_path):
     sources = [staging.File(None, None), staging.Cache(Debs(cache=str(tmp_path))), staging.Repository(Debs(Apt(madison="")))]
     with pytest.raises(FleetError) as caught:
         staging.obtain(sources, WANTED, str(tmp_path / "d"), None)

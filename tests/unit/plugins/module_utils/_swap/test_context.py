@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 
 FAILED = State(False, True, False, 0, False)
@@ -47,7 +47,7 @@ class Slow(object):
         return UP if self.time >= self.ended and self.code == 0 and self.up < self.timeout else FAILED
 
     def ask(self):
-        return Answer(204, "1.4.3", "") if self.time >= self.up else Answer(0, "", "refused")
+        return ProbeResult(204, "1.4.3", "") if self.time >= self.up else ProbeResult(0, "", "refused")
 
     def passes(self, answer):
         return answer.status == 204
@@ -59,14 +59,14 @@ class Slow(object):
         return ["its log"]
 
 
-def test_what_a_kill_left_failed_is_no_failure_of_the_start():
+def test_a_stale_failed_state_is_not_a_start_failure():
     node, answered = Slow(up=5.0, ended=3.0), []
     Starting(node, node).wait(node, lambda: answered.append(node.time))
     assert len(answered) == 1
 
 
 @pytest.mark.parametrize("code,words", [(1, "starting the service failed (exit code 1)"), (0, "the service failed")])
-def test_a_start_that_fails_is_told_when_it_has_ended(code, words):
+def test_a_start_that_fails_is_reported_when_it_has_ended(code, words):
     node = Slow(up=1000.0, ended=3.0, code=code)
     with pytest.raises(FleetError) as caught:
         Starting(node, node).wait(node, lambda: None)

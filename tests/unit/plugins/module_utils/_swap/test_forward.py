@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Process
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log, Store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
@@ -267,7 +267,7 @@ class Host(object):
 
     def answer(self):
         serves = self.running and self.behaviour[self.running] == GOOD
-        return Answer(204, self.running, "") if serves else Answer(0, "", "refused")
+        return ProbeResult(204, self.running, "") if serves else ProbeResult(0, "", "refused")
 
     # time
 
@@ -383,7 +383,7 @@ def names(result, status="ok"):
     return [step["name"] for step in result["steps"] if step["status"] == status]
 
 
-def test_selinux_sees_each_file_as_one_of_its_place(host, monkeypatch):
+def test_selinux_labels_are_restored(host, monkeypatch):
     asked = []
     monkeypatch.setattr(site, "SELINUX", [host.folder])
     monkeypatch.setattr(host, "run_command", asked.append)
@@ -443,7 +443,7 @@ class TestSwapped(object):
         between = host.calls[host.calls.index("stopped") + 1 : host.calls.index("start")]
         assert set(between) == {"record", "before copy_entry", "after copy_entry"}
 
-    def test_without_paths_to_keep_nothing_is_between(self, host):
+    def test_without_keep_start_follows_stop(self, host):
         swap(host, keep=[])
         between = host.calls[host.calls.index("stopped") + 1 : host.calls.index("start")]
         assert set(between) == {"record"}
@@ -459,7 +459,7 @@ class TestSwapped(object):
         first = swap(host, run="a")
         assert swap(host, run="a") == first
 
-    def test_a_node_that_is_there_already_needs_no_record(self, host):
+    def test_an_upgraded_node_needs_no_record(self, host):
         swap(host)
         os.unlink(host.path("state", "swap.json"))
         assert swap(host)["outcome"] == "unchanged"
@@ -484,31 +484,31 @@ class TestSwapped(object):
         host.failing = {}
         assert swap(host)["outcome"] == "unchanged"
 
-    def test_nor_send_back_a_release_that_serves(self, host):
+    def test_a_full_disk_does_not_roll_back_a_serving_version(self, host):
         host.failing = SeldomFails("before write_json", 2, IOError("no space"))
         result = swap(host)
         assert result["outcome"] == "swapped" and "could not be completed" in result["notes"][0]
         assert_new(host)
 
-    def test_nor_keep_the_old_release_from_coming_back(self, host):
+    def test_a_full_disk_does_not_prevent_a_rollback(self, host):
         host.behaviour[NEW] = CRASHES
         host.failing = SeldomFails("before write_json", 2, IOError("no space"))
         result = swap(host)
         assert result["outcome"] == "restored" and "could not be completed" in result["notes"][0]
         assert_old(host)
 
-    def test_nor_leave_a_release_that_serves_half_way_back(self, host):
+    def test_a_full_disk_does_not_leave_a_rollback_half_done(self, host):
         swap(host)
         host.failing = SeldomFails("before write_json", 1, IOError("no space"))
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
 
-    def test_what_was_started_by_a_script_is_stopped_by_it(self, host):
+    def test_a_daemon_started_by_a_script_is_stopped_by_it(self, host):
         host.started_by = "script"
         assert swap(host, stop_first=True)["outcome"] == "swapped"
         assert_new(host)
 
-    def test_a_service_that_only_says_that_it_stopped_is_not_believed(self, host):
+    def test_a_service_that_only_says_that_it_stopped_is_not_trusted(self, host):
         host.started_by = "hand"
         result = swap(host, stop_first=True)
         assert (result["outcome"], host.version, host.running) == ("restored", OLD + "-1", OLD)
@@ -539,7 +539,7 @@ class TestSwapped(object):
         assert result["outcome"] == "swapped" and "ended the old process" in result["notes"][0]
         assert result["downtime"] > 0
 
-    def test_stopping_first_keeps_such_scripts_quiet(self, host):
+    def test_stop_first_prevents_restarts_by_scripts(self, host):
         host.restart_on_install = True
         result = swap(host, stop_first=True)
         assert names(result)[2:] == ["keep_files", "copy_ahead", "stop"] + [
@@ -555,7 +555,7 @@ class TestSwapped(object):
         assert host.get("state/backup/influxdb-1.3.9-1.4.3/swap/keep/0/00001.ldb") == "a table"
         assert host.calls.index("after copy_settled") < host.calls.index("stop") < host.calls.index("before mirror_entry")
 
-    def test_a_package_that_starts_its_service_is_kept_from_it_until_the_files_are_there(self, host):
+    def test_package_scripts_cannot_start_the_service_early(self, host):
         host.start_on_install = True
         result = swap(host, stop_first=True)
         assert result["outcome"] == "swapped" and result["notes"] == []
@@ -567,7 +567,7 @@ class TestSwapped(object):
         swap(host, stop_first=True, rollback="manual")
         assert host.held is False
 
-    def test_where_it_cannot_be_kept_from_it_the_service_is_stopped_again(self, host):
+    def test_a_service_that_starts_early_is_stopped_again(self, host):
         host.start_on_install, host.can_hold = True, False
         result = swap(host, stop_first=True)
         assert result["outcome"] == "swapped" and "stopped again" in result["notes"][0]
@@ -597,14 +597,14 @@ class TestFailure(object):
         assert (host.pid == 1) is not restarted or effect == "stop"
         assert result["served_by_new"] is False
 
-    def test_before_the_stop_the_old_process_goes_on_undisturbed(self, host):
+    def test_before_the_stop_the_old_process_continues_undisturbed(self, host):
         host.failing = Once({"reload": FleetError("reload failed")})
         result = swap(host)
         assert result["downtime"] == 0.0 and host.pid == 1 and "stop" not in host.calls
         assert names(result)[-5:] == ["undo_files", "undo_install", "undo_reload", "undo_ready", "undo_stay"]
 
     @pytest.mark.parametrize("how,words", [(CRASHES, "the service failed"), (MUTE, "not ready after 5 seconds")])
-    def test_a_release_that_does_not_come_up(self, host, how, words):
+    def test_a_version_that_does_not_come_up(self, host, how, words):
         host.behaviour[NEW] = how
         result = swap(host)
         assert result["outcome"] == "restored" and words in result["error"]
@@ -613,7 +613,7 @@ class TestFailure(object):
         assert_old(host)
 
     @pytest.mark.parametrize("rollback", ["auto", "manual"])
-    def test_its_log_may_say_what_is_beyond_ascii(self, host, rollback):
+    def test_the_log_may_contain_non_ascii_text(self, host, rollback):
         host.behaviour[NEW] = CRASHES
         host.log_line = u"run: cannot open database datenbank-\xfc"
         first = swap(host, rollback=rollback, run="a")
@@ -621,7 +621,7 @@ class TestFailure(object):
         for result in (first, again):
             assert to_native(u"datenbank-\xfc") in result["error"] and isinstance(result["error"], str)
 
-    def test_an_old_process_that_ends_on_the_way_back_is_started_again(self, host):
+    def test_an_old_process_that_ends_during_the_rollback_is_started_again(self, host):
         host.failing = Once({"install 1.4.3-1": FleetError("dpkg could not install")})
         reload = host.reload
 
@@ -648,7 +648,7 @@ class TestFailure(object):
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
 
-    def test_without_the_old_package_there_is_no_way_back(self, host):
+    def test_without_the_old_package_there_is_no_rollback(self, host):
         host.behaviour[NEW] = CRASHES
         result = swap(host, rollback_package=None)
         assert result["outcome"] == "failed" and "(influxdb 1.3.9-1) is needed" in result["error"]
@@ -658,7 +658,7 @@ class TestFailure(object):
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
 
-    def test_a_way_back_that_fails_says_where_the_node_stands(self, host):
+    def test_a_failed_rollback_describes_the_node(self, host):
         host.behaviour[NEW] = CRASHES
         host.failing = {"install 1.3.9-1": FleetError("dpkg could not install the old one")}
         result = swap(host)
@@ -675,7 +675,7 @@ class TestFailure(object):
         assert swap(host)["outcome"] == "swapped"
         assert_new(host)
 
-    def test_the_second_attempt_copies_what_the_old_release_wrote_meanwhile(self, host):
+    def test_the_second_attempt_copies_what_the_old_version_wrote_meanwhile(self, host):
         host.behaviour[NEW] = CRASHES
         swap(host)
         swap(host)
@@ -683,7 +683,7 @@ class TestFailure(object):
         assert sorted(os.listdir(kept)) == ["swap", "swap.1"]
         assert_old(host)
 
-    def test_an_error_of_the_program_itself_is_undone_too(self, host):
+    def test_an_internal_error_is_rolled_back(self, host):
         host.failing = Once({"reload": KeyError("oops")})
         result = swap(host)
         assert result["outcome"] == "restored" and "KeyError" in result["error"]
@@ -710,7 +710,7 @@ class Once(dict):
 
 
 class TestKeep(object):
-    def test_what_a_release_that_never_served_spoiled_is_put_back(self, host):
+    def test_data_is_restored_if_the_new_version_never_served(self, host):
         host.behaviour[NEW] = CRASHES
         broken = host._run_process
 
@@ -725,14 +725,14 @@ class TestKeep(object):
         assert host.get("meta/meta.db").startswith("plain") and "moved to" in result["notes"][0]
         assert "converted, half" in texts_below(host.path("state"))
 
-    def test_what_a_release_that_served_wrote_is_kept(self, host):
+    def test_writes_of_a_serving_version_are_kept(self, host):
         swap(host)
         result = swap(host, state="restored")
         assert result["outcome"] == "restored" and "undo_keep" in names(result, "skipped")
         assert "by 1.4.3" in host.get("meta/meta.db")
         assert_old(host)
 
-    def test_only_if_the_old_release_cannot_use_it_the_copy_is_put_back(self, host):
+    def test_only_if_the_old_version_cannot_use_it_the_copy_is_restored(self, host):
         host.converts = True
         swap(host)
         result = swap(host, state="restored")
@@ -741,7 +741,7 @@ class TestKeep(object):
         assert "did not start on the new version's data" in result["notes"][0] and "moved to" in result["notes"][1]
         assert_old(host)
 
-    def test_a_put_back_that_was_interrupted_is_completed_before_the_old_release_starts(self, host):
+    def test_an_interrupted_restore_finishes_before_the_old_version_starts(self, host):
         host.converts = True
         for name in ("meta/a", "meta/z"):
             host.put(name, "plain")
@@ -767,7 +767,7 @@ class TestKeep(object):
         assert os.listdir(host.path("meta")) == ["meta.db"]
         assert "of the new release" in texts_below(host.path("state"))
 
-    def test_what_the_new_release_changed_for_good_is_renamed_and_the_copy_put_back(self, host):
+    def test_put_back_always_renames_new_data_and_restores_the_backup(self, host):
         keep = [host.path("meta"), host.path("shards")]
         swap(host, stop_first=True, put_back="always", keep=keep)
         os.mkdir(host.path("shards"))
@@ -778,7 +778,7 @@ class TestKeep(object):
         assert os.path.isdir(host.path("shards.dbfleet-aside-1")) and not os.path.exists(host.path("shards"))
         assert_old(host)
 
-    def test_what_the_old_release_wrote_since_is_not_put_back_again(self, host):
+    def test_later_writes_of_the_old_version_are_kept(self, host):
         options = {"stop_first": True, "put_back": "always"}
         swap(host, **options)
         swap(host, state="restored", **options)
@@ -803,7 +803,7 @@ class TestKeep(object):
         assert_old(host)
 
 
-class TestFooting(object):
+class TestServiceState(object):
     """What scripts of packages change beside the program: it is put right before either release starts on it."""
 
     def packaged(self, host, path, text):
@@ -826,7 +826,7 @@ class TestFooting(object):
         swap(host, state="restored")
         assert host.get("etc/influxdb.service") == "-config /etc/influxdb/prod.conf"
 
-    def test_it_stays_where_a_way_back_was_killed_that_is_not_wanted_any_more(self, tmp_path, monkeypatch):
+    def test_an_edited_unit_survives_an_upgrade_after_an_interrupted_rollback(self, tmp_path, monkeypatch):
         for at in itertools.count(1):
             os.mkdir(str(tmp_path / str(at)))
             host = watched(Host(str(tmp_path / str(at))), monkeypatch)
@@ -841,7 +841,7 @@ class TestFooting(object):
             if not was_killed:
                 break
 
-    def test_it_is_there_before_the_service_manager_reads_it(self, host):
+    def test_the_unit_is_restored_before_the_reload(self, host):
         host.put("etc/influxdb.service", "ours")
         self.packaged(host, "etc/influxdb.service", "unit")
         read = []
@@ -852,7 +852,7 @@ class TestFooting(object):
         assert read == ["ours", "ours"]
 
     @pytest.mark.parametrize("keep,there", [(False, "packaged unit 1.4.3-1"), (True, "packaged unit")])
-    def test_one_that_is_as_packaged_is_the_new_releases_unless_it_is_to_be_kept(self, host, keep, there):
+    def test_an_unedited_unit_is_replaced_unless_keep_unit_is_set(self, host, keep, there):
         host.put("etc/influxdb.service", "packaged unit")
         self.packaged(host, "etc/influxdb.service", "unit")
         swap(host, keep_unit=keep)
@@ -860,7 +860,7 @@ class TestFooting(object):
         swap(host, state="restored", keep_unit=keep)
         assert host.get("etc/influxdb.service") == "packaged unit"
 
-    def test_the_mode_of_a_folder_and_of_the_one_above_is_put_right(self, host):
+    def test_directory_and_parent_modes_are_restored(self, host):
         os.mkdir(host.path("var"), 0o750)
         os.mkdir(host.path("var/data"), 0o700)
         install, seen = host.install, []
@@ -900,7 +900,7 @@ class TestLeftByNew(object):
         host.start = lambda: (seen.append(os.path.exists(host.path(self.LEFT))), start())[1]
         return seen
 
-    def test_it_is_moved_away_before_the_old_release_starts(self, host):
+    def test_new_files_are_moved_before_the_old_version_starts(self, host):
         options = self.upgraded(host)
         swap(host, **options)
         seen = self.seen_by_old(host)
@@ -908,20 +908,20 @@ class TestLeftByNew(object):
         assert seen == [False] and os.path.isdir(host.path("meta.dbfleet-aside/db/_series"))
         assert "was moved away: {0}".format(host.path("meta.dbfleet-aside/db/_series")) in result["notes"][-1]
 
-    def test_on_the_way_back_of_a_release_that_never_served_too(self, host):
+    def test_new_files_are_moved_even_if_the_new_version_never_served(self, host):
         host.behaviour[NEW] = CRASHES
         options = self.upgraded(host)
         assert swap(host, **options)["outcome"] == "restored"
         assert not os.path.exists(host.path(self.LEFT))
 
-    def test_what_the_old_release_has_itself_stays_where_the_new_one_never_ran(self, host):
+    def test_files_stay_if_the_new_version_never_ran(self, host):
         options = self.upgraded(host)
         os.mkdir(host.path(self.LEFT))
         host.failing = Once({"install 1.4.3-1": FleetError("dpkg could not install")})
         assert swap(host, **options)["outcome"] == "restored"
         assert os.path.exists(host.path(self.LEFT))
 
-    def test_killed_at_any_point_of_the_way_back_it_is_gone_in_the_end(self, tmp_path, monkeypatch):
+    def test_new_files_are_moved_after_any_interruption(self, tmp_path, monkeypatch):
         for at in itertools.count(1):
             os.mkdir(str(tmp_path / str(at)))
             host = watched(Host(str(tmp_path / str(at))), monkeypatch)
@@ -934,26 +934,26 @@ class TestLeftByNew(object):
                 break
 
 
-class TestStay(object):
-    def test_a_release_that_answers_and_is_still_starting_for_the_service_manager_goes_back(self, host):
+class TestStability(object):
+    def test_a_service_stuck_in_starting_is_rolled_back(self, host):
         host.never_said_up = (NEW,)
         result = swap(host)
         assert result["outcome"] == "restored" and "the server responded, but the service manager still reports" in result["error"]
         assert host.running == OLD and not host.patient
 
-    def test_one_that_ends_right_after_its_first_answer_too(self, host):
+    def test_an_exit_after_the_first_response_is_rolled_back(self, host):
         sleep = host.sleep
 
         def end(seconds):
             sleep(seconds)
-            if seconds == site.STAY and host.running == NEW:
+            if seconds == site.STABLE_SECONDS and host.running == NEW:
                 host.running = ""
 
         host.sleep = end
         result = swap(host)
         assert result["outcome"] == "restored" and "the server responded, but the service failed" in result["error"]
 
-    def test_a_start_that_would_be_killed_next_time_is_told(self, host):
+    def test_a_start_that_would_be_killed_next_time_is_reported(self, host):
         answer = host.answer
 
         def slowly():
@@ -964,14 +964,14 @@ class TestStay(object):
         result = swap(host)
         assert result["outcome"] == "swapped" and "/etc/more.conf raises the unit's start timeout" in result["notes"][-1]
 
-    def test_a_slow_start_is_given_its_time_and_nothing_of_it_stays(self, host):
+    def test_the_extended_start_timeout_is_temporary(self, host):
         start, patient = host.start, []
         host.start = lambda: (patient.append(host.patient), start())[1]
         swap(host)
         swap(host, state="restored")
         assert patient == [True, True] and not host.patient
 
-    def test_nor_where_the_old_process_serves_on(self, host):
+    def test_the_start_timeout_is_reset_if_the_old_process_keeps_serving(self, host):
         host.failing = Once({"reload": FleetError("reload failed")})
         assert swap(host)["outcome"] == "restored" and host.pid == 1 and not host.patient
 
@@ -997,7 +997,7 @@ class TestLeftByDpkg(object):
 
     @pytest.mark.parametrize("state", ["swapped", "restored"])
     @pytest.mark.parametrize("ending", [".dpkg-dist", ".dpkg-new", ".dpkg-old"])
-    def test_what_was_there_before_stays_as_it_was(self, host, ending, state):
+    def test_existing_leftovers_are_kept(self, host, ending, state):
         host.put("etc/influxdb.conf" + ending, "former", 0o640)
         swap(host)
         swap(host, state=state)
@@ -1005,7 +1005,7 @@ class TestLeftByDpkg(object):
         assert mode_of(host.path("etc/influxdb.conf" + ending)) == 0o640
         assert [name for name in os.listdir(host.path("etc")) if "dpkg" in name] == ["influxdb.conf" + ending]
 
-    def test_it_lies_beside_what_a_link_points_to(self, host):
+    def test_leftovers_beside_a_link_target(self, host):
         os.mkdir(host.path("real"))
         os.rename(host.path("etc/influxdb.conf"), host.path("real/influxdb.conf"))
         os.symlink(host.path("real/influxdb.conf"), host.path("etc/influxdb.conf"))
@@ -1020,7 +1020,7 @@ class TestLeftByDpkg(object):
         swap(host)
         assert sorted(os.listdir(host.path("real"))) == ["influxdb.conf", "influxdb.conf.dpkg-old"]
 
-    def test_a_damaged_copy_of_it_is_not_put_back(self, host):
+    def test_a_damaged_leftover_backup_is_not_restored(self, host):
         host.put("etc/influxdb.conf.dpkg-old", "former")
         kept = swap(host)["kept"]
         assert host.path("etc/influxdb.conf.dpkg-old") in kept["files"]
@@ -1031,20 +1031,20 @@ class TestLeftByDpkg(object):
 
 
 class TestRestored(object):
-    def test_later(self, host):
+    def test_rollback_after_a_finished_upgrade(self, host):
         swap(host)
         result = swap(host, state="restored")
         assert (result["outcome"], result["changed"], result["error"]) == ("restored", True, "")
         assert result["served_by_new"] is True
         assert_old(host)
 
-    def test_the_new_release_serves_until_the_old_package_is_there(self, host):
+    def test_the_new_version_serves_until_the_old_package_is_there(self, host):
         swap(host)
         host.calls = []
         swap(host, state="restored")
         assert host.calls.index("installed 1.3.9-1") < host.calls.index("stop") < host.calls.index("start")
 
-    def test_unless_its_scripts_would_restart_it(self, host):
+    def test_the_service_stops_first_if_old_scripts_restart_it(self, host):
         swap(host, stop_first=True)
         host.calls = []
         swap(host, state="restored", stop_first=True)
@@ -1060,7 +1060,7 @@ class TestRestored(object):
     def test_a_node_that_was_never_swapped_is_as_it_should_be(self, host):
         assert swap(host, state="restored")["outcome"] == "unchanged"
 
-    def test_and_forward_again(self, host):
+    def test_upgrade_after_a_rollback(self, host):
         swap(host)
         swap(host, state="restored")
         assert swap(host)["outcome"] == "swapped"
@@ -1109,7 +1109,7 @@ class TestRefusal(object):
         assert "holds influxdb 1.4.3-1" in str(caught.value)
 
     @pytest.mark.parametrize("damage", ["cut", "lost"])
-    def test_damaged_copies_are_not_put_back(self, host, damage):
+    def test_damaged_copies_are_not_restored(self, host, damage):
         kept = swap(host)["kept"]["dir"]
         copy = os.path.join(kept, "files", "0")
         os.unlink(copy)
@@ -1120,7 +1120,7 @@ class TestRefusal(object):
             swap(host, state="restored")
         assert copy in str(caught.value) and host.calls == before
 
-    def test_damaged_kept_folder(self, host):
+    def test_damaged_kept_directory(self, host):
         kept = swap(host)["kept"]["dir"]
         with open(os.path.join(kept, "keep", "0", "meta.db"), "a") as target:
             target.write("?")
@@ -1134,7 +1134,7 @@ class TestRefusal(object):
             swap(host, state="restored")
         assert "there is no backup" in str(caught.value)
 
-    def test_no_room_for_the_copies(self, host, monkeypatch):
+    def test_no_disk_space_for_the_copies(self, host, monkeypatch):
         monkeypatch.setattr(check, "SPARE", 1 << 60)
         with pytest.raises(FleetError) as caught:
             swap(host)
@@ -1146,7 +1146,7 @@ class TestRefusal(object):
             swap(host, id="second")
         assert "call node_swap with id first" in str(caught.value)
 
-    def test_copies_of_another_release(self, host):
+    def test_copies_of_another_version(self, host):
         swap(host)
         host.put("stage/old.deb", "1.2.0")
         with pytest.raises(FleetError) as caught:
@@ -1163,7 +1163,7 @@ def with_client(host):
 
 
 class TestDisplaced(object):
-    def test_a_package_goes_for_the_new_one_and_comes_back(self, host):
+    def test_a_displaced_package_is_removed_and_reinstalled(self, host):
         displaced = with_client(host)
         assert swap(host, displaced=displaced)["outcome"] == "swapped"
         assert host.others == {} and host.calls.index("remove influxdb-client") < host.calls.index("install 1.4.3-1")
@@ -1171,13 +1171,13 @@ class TestDisplaced(object):
         assert host.others == {"influxdb-client": "1.3.9-1"}
         assert host.calls.index("installed 1.3.9-1") < host.calls.index("install influxdb-client")
 
-    def test_it_comes_back_where_only_the_installation_failed(self, host):
+    def test_a_displaced_package_is_reinstalled_after_a_failed_installation(self, host):
         host.failing = {"install 1.4.3-1": FleetError("dpkg could not install")}
         assert swap(host, displaced=with_client(host))["outcome"] == "restored"
         assert host.others == {"influxdb-client": "1.3.9-1"}
         assert_old(host)
 
-    def test_one_that_is_not_as_it_was_kept_is_refused_before_any_change(self, host):
+    def test_a_modified_displaced_package_is_refused(self, host):
         displaced = with_client(host)
         host.put("stage/client.deb", "influxdb-client 1.3.9-2")
         with pytest.raises(FleetError):
@@ -1217,10 +1217,10 @@ class TestRestartingPackage(object):
         assert_old(host)
 
 
-class TestTogether(object):
+class TestConcurrent(object):
     def lock(self, host, **holder):
         store = Store(host.path("state"), "influxdb-1.3.9-1.4.3")
-        os.mkdir(store.folder)
+        os.mkdir(store.directory)
         assert store.lock.take(dict({"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "theirs", "pid": 1}, **holder))
         return store
 
@@ -1246,14 +1246,14 @@ class TestTogether(object):
         assert swap(host, run="ours") == done and host.time >= 5  # gave the other process time to end
         store.lock.release()
 
-    def test_a_lock_that_is_only_looked_at_is_no_swap(self, host):
+    def test_probing_the_lock_is_not_a_swap(self, host):
         store = self.lock(host)
         store.write({"run": "theirs", "finished": True, "outcome": "restored", "id": "influxdb-1.3.9-1.4.3"})
         host.sleep = lambda seconds: store.lock.release()
         assert swap(host)["outcome"] == "swapped"
         assert_new(host)
 
-    def test_a_swap_that_ends_between_two_looks_has_ended(self, host):
+    def test_a_swap_may_finish_between_two_polls(self, host):
         done = swap(host, run="theirs")
         call = call_for(host, request_for(host, run="theirs"))
 
@@ -1283,7 +1283,7 @@ class TestCheckMode(object):
         assert (result["changed"], result["finished"], host.calls) == (True, True, [])
         assert not os.path.exists(host.path("state"))
 
-    def test_done_is_seen(self, host):
+    def test_a_finished_swap_is_detected(self, host):
         swap(host)
         before = sorted(texts_below(host.folder))
         assert call_for(host, request_for(host)).predict()["changed"] is False
@@ -1357,7 +1357,7 @@ class TestKilled(object):
             assert_old(host)
         assert at > 40
 
-    def test_what_was_served_after_a_reboot_in_the_middle_is_kept(self, host):
+    def test_writes_after_a_reboot_during_the_swap_are_kept(self, host):
         at = 0
         while "after copy_entry" not in host.calls:
             at += 1
@@ -1369,7 +1369,7 @@ class TestKilled(object):
         assert host.acknowledged[-2] in host.get("meta/meta.db")
 
     @pytest.mark.parametrize("converts", [False, True])
-    def test_at_every_effect_of_the_way_back(self, tmp_path, host, converts):
+    def test_at_every_effect_of_the_rollback(self, tmp_path, host, converts):
         at = 0
         while True:
             at += 1
@@ -1383,7 +1383,7 @@ class TestKilled(object):
             assert_old(host)
         assert at > 20
 
-    def test_at_every_effect_of_the_way_back_from_what_cannot_be_read(self, tmp_path, host):
+    def test_at_every_effect_of_a_rollback_from_incompatible_data(self, tmp_path, host):
         options = {"stop_first": True, "put_back": "always", "keep": None}
         at = 0
         while True:
@@ -1401,7 +1401,7 @@ class TestKilled(object):
             assert "converted" not in host.get("meta/meta.db"), where
         assert at > 20
 
-    def test_at_every_effect_of_a_way_back_that_is_not_wanted_any_more(self, tmp_path, host):
+    def test_upgrade_after_a_rollback_killed_at_every_effect(self, tmp_path, host):
         """The new release must not start on half of what was being put back."""
         options = {"stop_first": True, "put_back": "always"}
         at = 0
@@ -1431,7 +1431,7 @@ class TestKilled(object):
             assert result["outcome"] in ("restored", "unchanged"), (where, result["error"])
             assert_old(host)
 
-    def test_the_former_copies_are_not_taken_anew_from_a_changed_node(self, host):
+    def test_a_changed_node_is_not_backed_up_again(self, host):
         swap_id = "influxdb-1.3.9-1.4.3"
         at = 0
         while host.get("etc/influxdb.conf") != "new":
@@ -1444,7 +1444,7 @@ class TestKilled(object):
             assert source.read() == "old"
         assert os.stat(copy).st_mtime == before
 
-    def test_a_downtime_over_a_kill_is_told(self, host):
+    def test_a_downtime_over_a_kill_is_reported(self, host):
         at = 0
         while "stopped" not in host.calls:
             at += 1
@@ -1453,7 +1453,7 @@ class TestKilled(object):
         result = swap(host)
         assert result["downtime"] > 0 and "resumed after" in result["notes"][0]
 
-    def test_a_downtime_that_nobody_measured_is_not_told(self, host):
+    def test_a_downtime_that_nobody_measured_is_not_reported(self, host):
         at = 0
         while "started" not in host.calls:
             at += 1

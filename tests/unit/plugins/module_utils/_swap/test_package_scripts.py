@@ -61,7 +61,7 @@ def test_downtime_excludes_the_part_of_the_installation_in_which_the_server_resp
 
     host.install = slow
     call = swaps.call_for(host, swaps.request_for(host, state=state))
-    call.node = call.site.node = call.node._replace(now=host.clock)
+    call.node = call.context.node = call.node._replace(now=host.clock)
     assert call.perform(20.0)["downtime"] == 10
 
 

@@ -129,27 +129,27 @@ def test_a_package_that_does_not_say_its_size_is_measured(tmp_path: Path, said: 
     assert read_package(saved(tmp_path, deb(control))).installed_size == len(CONFIG) + 3000
 
 
-def test_every_place_where_a_package_can_be_cut_off_is_noticed(tmp_path: Path) -> None:
+def test_every_place_where_a_package_can_be_cut_off_is_detected(tmp_path: Path) -> None:
     content = deb(suffix="")
     for length in [*range(0, 200, 7), *range(200, len(content), 509), len(content) - 1]:
         failure(tmp_path, content[:length])
 
 
 @pytest.mark.parametrize("suffix", [".gz", ".xz"])
-def test_a_cut_inside_the_compressed_data_is_noticed(tmp_path: Path, suffix: str) -> None:
+def test_a_cut_inside_the_compressed_data_is_detected(tmp_path: Path, suffix: str) -> None:
     whole = gzip.compress(tar({"./f": b"x" * 5000})) if suffix == ".gz" else lzma.compress(tar({"./f": b"x" * 5000}))
     members = {"debian-binary": b"2.0\n", "control.tar": tar({"./control": CONTROL.encode()})}
     for length in (len(whole) - 1, len(whole) // 2, 5):
         assert "damaged or truncated" in failure(tmp_path, ar({**members, f"data.tar{suffix}": whole[:length]}))
 
 
-def test_damage_inside_the_compressed_data_is_noticed(tmp_path: Path) -> None:
+def test_damage_inside_the_compressed_data_is_detected(tmp_path: Path) -> None:
     content = bytearray(deb())
     content[-20] ^= 0xFF
     assert "damaged or truncated" in failure(tmp_path, bytes(content))
 
 
-def test_a_wrong_checksum_is_noticed(tmp_path: Path) -> None:
+def test_a_wrong_checksum_is_detected(tmp_path: Path) -> None:
     content = bytearray(
         ar(
             {
@@ -163,12 +163,12 @@ def test_a_wrong_checksum_is_noticed(tmp_path: Path) -> None:
     assert "damaged or truncated" in failure(tmp_path, bytes(content))
 
 
-def test_a_tar_archive_without_an_end_is_noticed(tmp_path: Path) -> None:
+def test_a_tar_archive_without_an_end_is_detected(tmp_path: Path) -> None:
     body = tar({"./usr/bin/influxd": b"x" * 1024})[: 512 + 1024]
     assert "data.tar.gz has no end" in failure(tmp_path, deb(data=body))
 
 
-def test_a_tar_archive_that_is_cut_inside_a_file_is_noticed(tmp_path: Path) -> None:
+def test_a_tar_archive_that_is_cut_inside_a_file_is_detected(tmp_path: Path) -> None:
     body = tar({"./usr/bin/influxd": b"\x00" * 4096})[: 512 + 2048]
     assert "damaged or truncated" in failure(tmp_path, deb(data=body))
 
@@ -199,7 +199,7 @@ def test_a_tar_archive_that_is_cut_inside_a_file_is_noticed(tmp_path: Path) -> N
         (deb() + b"trailing", "no member header"),
     ],
 )
-def test_what_is_no_package_is_named(tmp_path: Path, content: bytes, expected: str) -> None:
+def test_other_file_types_are_identified(tmp_path: Path, content: bytes, expected: str) -> None:
     assert expected in failure(tmp_path, content)
 
 
@@ -233,7 +233,7 @@ def test_an_installer_is_read_by_its_name(tmp_path: Path) -> None:
         ("cloudant-1.1.0-984-el6-x86_64.bin", b"", "is not an executable"),
     ],
 )
-def test_what_is_no_installer_is_refused(tmp_path: Path, name: str, content: bytes, words: str) -> None:
+def test_an_invalid_installer_is_refused(tmp_path: Path, name: str, content: bytes, words: str) -> None:
     with pytest.raises(FleetError, match=words):
         read_package(installer(tmp_path, name, content))
 

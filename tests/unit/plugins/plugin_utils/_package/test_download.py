@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import Checksum, parse_checksum
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import obtain, without_user
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import obtain, without_credentials
 
 BODY = b"the package"
 DIGEST = hashlib.sha256(BODY).hexdigest()
@@ -55,7 +55,7 @@ def test_it_is_downloaded_once(tmp_path: Path) -> None:
     assert (first.path, second.downloaded, server.asked) == (second.path, False, [URL])
 
 
-def test_what_was_damaged_in_the_cache_is_downloaded_again(tmp_path: Path) -> None:
+def test_a_damaged_cache_entry_is_downloaded_again(tmp_path: Path) -> None:
     server = Server(BODY)
     Path(obtain(URL, CHECKSUM, str(tmp_path), server).path).write_bytes(b"damaged")
     found = obtain(URL, CHECKSUM, str(tmp_path), server)
@@ -77,7 +77,7 @@ def test_a_download_that_breaks_leaves_nothing(tmp_path: Path) -> None:
     assert files(tmp_path) == []
 
 
-def test_a_folder_that_cannot_be_written_is_named(tmp_path: Path) -> None:
+def test_a_directory_that_cannot_be_written_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(FleetError) as caught:
         obtain(URL, CHECKSUM, str(tmp_path / "file"), Server(BODY))
@@ -109,7 +109,7 @@ def test_the_name_of_the_file(tmp_path: Path, url: str, name: str) -> None:
     ],
 )
 def test_messages_hold_no_secrets(url: str, expected: str) -> None:
-    assert without_user(url) == expected
+    assert without_credentials(url) == expected
 
 
 @pytest.mark.parametrize("text", ["", "abc", "g" * 64, DIGEST + "0", "sha512:" + DIGEST, "crc32:00"])

@@ -37,13 +37,13 @@ def test_another_content_is_another_package(tmp_path: Path, cache: Path) -> None
             reading.read_package(str(damaged), str(cache))
 
 
-def test_what_other_readers_found_is_not_taken(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_changed_reader_invalidates_the_cache(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     digest = reading.digest_of(str(REAL))
     assert metadata_cache.load(str(cache), digest)
     monkeypatch.setattr(metadata_cache, "_readers", lambda: "others")
     assert metadata_cache.load(str(cache), digest) is None
 
 
-def test_a_folder_that_cannot_be_written_is_no_reason_to_fail(tmp_path: Path) -> None:
+def test_a_directory_that_cannot_be_written_is_no_reason_to_fail(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     assert reading.read_package(str(REAL), str(tmp_path / "file")).name == "influxdb"

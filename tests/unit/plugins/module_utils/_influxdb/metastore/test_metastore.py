@@ -84,7 +84,7 @@ def test_damaged_backups_are_refused(name, expected):
     assert name + ".meta.00" in str(caught.value)
 
 
-def test_a_changed_byte_in_a_name_is_no_damage_that_a_reader_can_see():
+def test_a_changed_byte_in_a_name_still_parses():
     """The comparison with what the server shows finds it: see test_metastore_proof."""
     assert reader.load(os.path.join(files.DAMAGED, "onebyte.meta.00")) != reader.load(files.META)
 
@@ -121,7 +121,7 @@ def test_the_node_is_an_object_or_null(node):
 
 
 @pytest.mark.parametrize("node", [b"", b"{", b"[]", b"1", b"false", b'{"ID":1}}', b"\xff"])
-def test_the_node_is_nothing_else(node):
+def test_other_node_values_are_refused(node):
     with pytest.raises(FleetError) as caught:
         reader.parse(files.backup(files.metastore(), node))
     assert "node.json" in str(caught.value)
@@ -148,7 +148,7 @@ def user(name, privileges=(), password=b"secret"):
     return files.message((1, name), (2, password), (3, 0), *[(4, one) for one in privileges])
 
 
-def test_a_user_without_a_password_is_told():
+def test_a_user_without_a_password_is_reported():
     found = reader.parse_metastore(files.metastore((6, user(b"u", password=b""))))
     assert found["users"] == [{"name": "u", "admin": False, "has_password": False, "grants": {}}]
 
@@ -183,14 +183,14 @@ BAD = [
 
 
 @pytest.mark.parametrize(("expected", "bare"), BAD, ids=[row[0] for row in BAD])
-def test_what_a_metastore_cannot_be(expected, bare):
+def test_invalid_metastores(expected, bare):
     with pytest.raises(FleetError) as caught:
         reader.parse(files.backup(bare), "meta.00")
     assert expected in str(caught.value)
     assert str(caught.value).startswith("meta.00 is not a valid metastore")
 
 
-def test_a_missing_file_is_told(tmp_path):
+def test_a_missing_file_is_reported(tmp_path):
     with pytest.raises(FleetError) as caught:
         reader.load(str(tmp_path / "meta.00"))
     assert "cannot be read" in str(caught.value)

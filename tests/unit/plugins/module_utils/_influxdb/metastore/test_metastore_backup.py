@@ -85,7 +85,7 @@ def change_metadata(params):
         stream.write(b"x")
 
 
-def test_a_backup_is_taken_and_proved(params):
+def test_a_backup_is_taken_and_verified(params):
     program = Program()
     result = run(params, program)
     folder = os.path.join(params["dest"], "attempt-1")
@@ -110,7 +110,7 @@ def test_a_backup_is_taken_and_proved(params):
     assert [stat.S_IMODE(os.stat(path).st_mode) for path in (params["dest"], folder)] == [0o700] * 2
 
 
-def test_a_proved_backup_is_used_again_while_the_metadata_is_the_same(params):
+def test_a_verified_backup_is_used_again_while_the_metadata_is_the_same(params):
     first = run(params, Program())
     for check_mode in (False, True):
         assert run(params, never, check_mode) == dict(first, changed=False)
@@ -127,7 +127,7 @@ def test_a_new_backup_is_taken_once_the_metadata_changed(params):
     assert run(params, never) == dict(second, changed=False)
 
 
-def test_a_kept_backup_is_proved_again(params):
+def test_a_kept_backup_is_verified_again(params):
     run(params, Program())
     shown = dict(params["expect"], users=params["expect"]["users"][1:])
     assert 'user "admin" is not on the server' in str(refused(params, never, expect=shown))
@@ -143,7 +143,7 @@ def test_a_kept_backup_that_changed_is_neither_used_nor_replaced(params):
 
 def test_check_mode_predicts_and_writes_nothing(params):
     result = run(params, never, check_mode=True)
-    assert result == dict(metastore_backup.NOTHING, changed=True)
+    assert result == dict(metastore_backup.EMPTY_RESULT, changed=True)
     assert not os.path.exists(os.path.dirname(params["dest"]))
 
 
@@ -164,7 +164,7 @@ def test_metadata_that_changes_every_time_is_a_failure(params):
     assert os.listdir(params["dest"]) == []
 
 
-def test_every_attempt_has_a_folder_that_was_not_there(params):
+def test_every_attempt_uses_a_new_directory(params):
     """What a killed run left is the last file, and so what a restore would take."""
     for number in (1, 7):
         os.makedirs(os.path.join(params["dest"], "attempt-{0}".format(number)))
@@ -184,14 +184,14 @@ def test_the_differences_are_returned(params):
     assert error.facts["differences"]
 
 
-def test_a_failing_program_leaves_nothing(params):
+def test_a_failing_binary_leaves_nothing(params):
     said = "2026/11/21 01:16:14 backup failed: dial tcp 127.0.0.1:8088: connect: connection refused\n"
     error = refused(params, Program(None, Result(1, "", said)))
     assert "connection refused" in str(error)
     assert os.listdir(params["dest"]) == []
 
 
-def test_a_program_that_writes_no_backup_is_told(params):
+def test_a_binary_that_writes_no_backup_is_reported(params):
     error = refused(params, Program(None))
     assert "meta.00.pending" in str(error)
     assert os.listdir(params["dest"]) == []
@@ -225,14 +225,14 @@ def test_a_shard_that_the_server_lists_and_the_backup_does_not_know(params, expi
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
-def test_without_raft_db_it_is_told_what_can_be_named(params, check_mode):
+def test_missing_raft_db_lists_the_databases_on_disk(params, check_mode):
     os.remove(raft(params))
     error = refused(params, never, check_mode=check_mode)
     assert "metrics (forever, one_week)" in str(error)
     assert error.facts["on_disk"]["app"] == ["default", "two_hours"]
 
 
-def test_the_data_folder_has_to_be_there(params, tmp_path):
+def test_the_data_directory_must_exist(params, tmp_path):
     assert "correct data_dir" in str(refused(params, never, data_dir=str(tmp_path / "nosuch")))
 
 
@@ -249,16 +249,16 @@ def test_the_data_folder_has_to_be_there(params, tmp_path):
         (["meta.00.pending"], False),
     ],
 )
-def test_the_one_backup_in_a_folder(tmp_path, names, accepted):
+def test_the_one_backup_in_a_directory(tmp_path, names, accepted):
     for name in names:
         (tmp_path / name).write_bytes(b"")
     if accepted:
-        assert metastore_backup.sole_backup(str(tmp_path)) == str(tmp_path / names[0])
+        assert metastore_backup.single_backup(str(tmp_path)) == str(tmp_path / names[0])
         return
     with pytest.raises(FleetError):
-        metastore_backup.sole_backup(str(tmp_path))
+        metastore_backup.single_backup(str(tmp_path))
 
 
-def test_a_folder_that_is_not_there_holds_no_backup(tmp_path):
+def test_a_directory_that_is_missing_holds_no_backup(tmp_path):
     with pytest.raises(FleetError):
-        metastore_backup.sole_backup(str(tmp_path / "nosuch"))
+        metastore_backup.single_backup(str(tmp_path / "nosuch"))

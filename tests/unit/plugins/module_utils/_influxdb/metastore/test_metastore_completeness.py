@@ -101,7 +101,7 @@ CHANGES = [
 
 @pytest.mark.parametrize(("change", "expected"), CHANGES, ids=[row[0].__name__ for row in CHANGES])
 @pytest.mark.parametrize("side", ["shown", "found"])
-def test_every_difference_is_told_whichever_side_has_it(shown, found, change, expected, side):
+def test_every_difference_is_reported_whichever_side_has_it(shown, found, change, expected, side):
     change(shown if side == "shown" else found)
     told = sorted(proof.differences(shown, found))
     assert len(told) == len(expected)
@@ -144,7 +144,7 @@ def test_names_that_are_not_ascii():
 
 
 @pytest.mark.parametrize("shown", [{}, {"databases": []}, {"databases": [{"name": "x"}], "users": []}, {"databases": 1}])
-def test_what_is_no_metadata_is_refused(shown, found):
+def test_invalid_metadata_is_refused(shown, found):
     with pytest.raises(FleetError) as caught:
         proof.differences(shown, found)
     assert "influxdb_info" in str(caught.value)
@@ -167,7 +167,7 @@ def test_durations(text, expected):
 
 
 @pytest.mark.parametrize("text", [u"", u"INF", u"7d", u"1h 2m", u"12"])
-def test_what_is_no_duration(text):
+def test_invalid_durations(text):
     with pytest.raises(FleetError):
         proof.nanoseconds(text)
 
@@ -178,13 +178,13 @@ def folders(tmp_path):
     return [str(tmp_path / "data"), str(tmp_path / "wal")]
 
 
-def test_the_recorded_folders_hold_nothing_that_the_backup_does_not_know(folders, found):
+def test_the_recorded_directories_hold_nothing_that_the_backup_does_not_know(folders, found):
     on_disk = proof.shards_on_disk(folders)
     assert on_disk == {shard for shard in proof.shards_of(found) if shard[0] != "_internal"}
     assert proof.unknown_on_disk(on_disk, found) == []
 
 
-def test_what_a_stale_backup_loses_is_found(tmp_path):
+def test_shards_missing_from_a_stale_backup_are_found(tmp_path):
     files.unpack("folders-stale.tar.gz", tmp_path)
     on_disk = proof.shards_on_disk([str(tmp_path / "data"), str(tmp_path / "wal")])
     assert on_disk == {("early", "default", 1), ("early", "default", 3), ("late", "default", 2)}
@@ -194,7 +194,7 @@ def test_what_a_stale_backup_loses_is_found(tmp_path):
     ]
 
 
-def test_files_and_wal_folders_are_shards_too(tmp_path):
+def test_files_and_wal_directories_are_shards_too(tmp_path):
     (tmp_path / "data" / "d" / "p").mkdir(parents=True)
     (tmp_path / "data" / "d" / "p" / "1").write_bytes(b"bolt")
     for path in ("wal/d/p/2", "data/d/p/3.tsm", "data/_internal/monitor/4", "data/d/_series/00"):
@@ -222,7 +222,7 @@ def test_a_shard_under_another_policy_is_another_shard(found):
     ]
 
 
-def test_what_can_be_named_without_a_metastore(folders):
+def test_database_names_from_directories(folders):
     assert proof.named_on_disk(folders) == {
         "app": ["default", "two_hours"],
         "metrics": ["forever", "one_week"],

@@ -97,7 +97,7 @@ def run(site, program, check_mode=False, **changes):
 def picture(path):
     """Everything of a folder: names, kinds, owners, modes, times, content."""
     found = {}
-    for name in metastore_restore.everything(path):
+    for name in metastore_restore.tree_paths(path):
         info = os.lstat(name)
         content = content_of(name) if stat.S_ISREG(info.st_mode) else None
         # Python 2.7 gives times back to the microsecond.
@@ -142,7 +142,7 @@ def test_the_metastore_is_restored(site):
     assert stat.S_IMODE(os.stat(site["keep"]).st_mode) == 0o700
 
 
-def test_what_was_restored_is_not_restored_again(site):
+def test_restore_is_idempotent(site):
     first = run(site, Program())
     for check_mode in (True, False):
         assert run(site, never, check_mode) == dict(first, changed=False)
@@ -153,7 +153,7 @@ def later(bare, index):
     return files.message(*[(number, index if number == 2 else value) for number, _kind, value in fields(bare)])
 
 
-def test_the_new_release_may_have_gone_on_with_it(site):
+def test_later_metastore_changes_are_kept(site):
     result = run(site, Program())
     write(result["path"], later(content_of(result["path"]), 99))
     assert run(site, never)["changed"] is False
@@ -173,12 +173,12 @@ def test_check_mode_predicts_and_writes_nothing(site):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="gives files to others")
-def test_the_whole_folder_is_given_to_the_service(site):
+def test_the_whole_directory_is_given_to_the_service(site):
     os.chmod(site["meta_dir"], 0o700)
     os.symlink("/etc/passwd", os.path.join(site["meta_dir"], "link"))
     owner = os.stat("/etc/passwd").st_uid
     run(site, Program(), owner="12345", group="54321")
-    for path in metastore_restore.everything(site["meta_dir"]):
+    for path in metastore_restore.tree_paths(site["meta_dir"]):
         assert (os.lstat(path).st_uid, os.lstat(path).st_gid) == (12345, 54321)
     assert stat.S_IMODE(os.stat(site["meta_dir"]).st_mode) == 0o700
     assert os.stat("/etc/passwd").st_uid == owner
@@ -213,7 +213,7 @@ def test_another_file_beside_the_backup(site):
         os.remove(path)
 
 
-def test_a_backup_that_is_not_the_proved_one(site):
+def test_a_backup_that_is_not_the_verified_one(site):
     shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), site["backup"])
     assert "as when it was verified" in refused(site)
     assert "not the backup in its directory" in refused(site, backup=site["backup"][:-1] + "1")
@@ -242,18 +242,18 @@ def test_a_meta_db_of_other_origin(site):
     assert "not restored from this backup" in refused(site)
 
 
-def test_a_meta_folder_that_is_not_there(site):
+def test_a_meta_directory_that_is_missing(site):
     assert "There is no" in refused(site, meta_dir=site["meta_dir"] + "-nosuch")
 
 
 @pytest.mark.parametrize("keep", ["{0}", "{0}/keep", "{0}/.."])
-def test_a_copy_inside_the_folder_itself(site, keep):
+def test_a_copy_inside_the_directory_itself(site, keep):
     assert "overlap" in refused(site, keep=keep.format(site["meta_dir"]))
 
 
 def test_a_copy_of_another_state_is_not_replaced(site):
     run(site, Program())
-    assert metastore_restore.put_back(site["meta_dir"], site["keep"]) is True
+    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
     write(os.path.join(site["meta_dir"], "raft.db"), b"the old release went on")
     digest = digest_of(os.path.join(site["meta_dir"], "raft.db"))
     assert "another state" in refused(site, raft_sha256=digest)
@@ -271,7 +271,7 @@ def process(site, args, environ=b""):
     os.symlink("/usr/bin/influxd", os.path.join(folder, "exe"))
 
 
-def test_a_running_server_whose_folder_cannot_be_told(site):
+def test_a_running_server_with_an_unknown_directory(site):
     process(site, [b"/usr/bin/influxd", b"-config", b"/nosuch/influxdb.conf"])
     message = refused(site)
     assert "influxd is running on" in message
@@ -283,7 +283,7 @@ CONFIG = "[data]\n  dir = \"/elsewhere\"\n[meta] # here\n  # dir = \"/nosuch\"\n
 
 @pytest.mark.parametrize("form", ["-config {0}", "-config={0}", "--config={0}", "run -config {0} -pidfile x"])
 @pytest.mark.parametrize("is_this", [True, False])
-def test_a_running_server_whose_configuration_tells_the_folder(site, tmp_path, form, is_this):
+def test_a_running_server_whose_configuration_reports_the_directory(site, tmp_path, form, is_this):
     config = str(tmp_path / "influxdb.conf")
     folder = site["meta_dir"] if is_this else str(tmp_path / "backup")
     write(config, CONFIG.format(folder).encode())
@@ -294,7 +294,7 @@ def test_a_running_server_whose_configuration_tells_the_folder(site, tmp_path, f
         assert run(site, Program())["changed"] is True
 
 
-def test_a_running_server_whose_environment_tells_the_folder(site, tmp_path):
+def test_a_running_server_whose_environment_reports_the_directory(site, tmp_path):
     process(site, [b"/usr/bin/influxd"], b"A=b\0INFLUXDB_META_DIR=" + str(tmp_path / "nosuch").encode() + b"\0")
     assert run(site, Program())["changed"] is True
 
@@ -354,7 +354,7 @@ FAILURES = [
 
 
 @pytest.mark.parametrize(("after", "result", "expected"), FAILURES, ids=[row[2] for row in FAILURES])
-def test_after_a_failure_the_folder_is_as_before(site, after, result, expected):
+def test_after_a_failure_the_directory_is_as_before(site, after, result, expected):
     os.chmod(site["meta_dir"], 0o750)
     os.utime(os.path.join(site["meta_dir"], "raft.db"), (1479690956.123457, 1479690956.123457))
     before = picture(site["meta_dir"])
@@ -370,7 +370,7 @@ def kill(meta):
 
 
 @pytest.mark.parametrize("check_mode", [True, False])
-def test_after_a_kill_the_next_run_puts_back_first(site, check_mode):
+def test_an_interrupted_restore_is_undone_first(site, check_mode):
     before = picture(site["meta_dir"])
     with pytest.raises(Killed):
         run(site, Program(kill))
@@ -386,7 +386,7 @@ def test_after_a_kill_the_next_run_puts_back_first(site, check_mode):
     assert sorted(os.listdir(site["meta_dir"])) == ["meta.db", "snapshots"]
 
 
-def test_a_put_back_that_is_killed_goes_on(site, tmp_path):
+def test_an_interrupted_undo_resumes(site, tmp_path):
     """Whatever of the folder is there by then."""
     before = picture(site["meta_dir"])
     with pytest.raises(Killed):
@@ -394,41 +394,41 @@ def test_a_put_back_that_is_killed_goes_on(site, tmp_path):
     shutil.rmtree(site["meta_dir"])
     os.mkdir(site["meta_dir"], 0o700)
     write(os.path.join(site["meta_dir"], "raft.db.dbfleet-new"), b"half")
-    assert metastore_restore.put_back(site["meta_dir"], site["keep"]) is True
+    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
     assert picture(site["meta_dir"]) == before
     assert os.listdir(site["keep"]) == ["former"]
 
 
-def test_a_running_server_keeps_an_interrupted_restore_from_being_put_back(site):
+def test_a_running_server_blocks_undoing_a_restore(site):
     with pytest.raises(Killed):
         run(site, Program(kill))
     process(site, [b"/usr/bin/influxd"])
     assert "is running on" in refused(site)
 
 
-def test_a_copy_that_was_interrupted_is_made_anew(site):
+def test_a_copy_that_was_interrupted_is_repeated(site):
     os.makedirs(os.path.join(site["keep"], "former.partial", "raft.db"))
     assert run(site, Program())["changed"] is True
     assert sorted(os.listdir(site["keep"])) == ["former", "restore.json"]
 
 
-def test_put_back_after_the_new_release_has_served(site):
+def test_undo_after_the_new_version_has_served(site):
     before = picture(site["meta_dir"])
     result = run(site, Program())
     write(result["path"], b"changed by the new release")
     for _again in range(2):
-        assert metastore_restore.put_back(site["meta_dir"], site["keep"]) is True
+        assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
         assert picture(site["meta_dir"]) == before
     assert run(site, Program())["changed"] is True
 
 
-def test_put_back_of_nothing(site):
+def test_undo_without_a_copy(site):
     before = picture(site["meta_dir"])
-    assert metastore_restore.put_back(site["meta_dir"], site["keep"]) is False
+    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is False
     assert picture(site["meta_dir"]) == before
 
 
-def test_the_note_says_how_far_a_restore_is(site):
+def test_the_record_tracks_restore_progress(site):
     notes = []
     path = os.path.join(site["keep"], "restore.json")
 

@@ -87,7 +87,7 @@ def never(argv):
     raise AssertionError("nothing may run")
 
 
-def test_a_backup_is_taken_and_proved(params):
+def test_a_backup_is_taken_and_verified(params):
     program = Program(PORTABLE)
     result = run(params, program)
     assert program.ran == [
@@ -110,7 +110,7 @@ def test_a_backup_is_taken_and_proved(params):
     assert sorted(os.listdir(params["dest"])) == sorted(os.listdir(PORTABLE) + ["verified.json"])
 
 
-def test_a_proved_backup_is_not_taken_again(params):
+def test_a_verified_backup_is_not_taken_again(params):
     first = run(params)
     again = run(params, never)
     assert again == dict(first, changed=False)
@@ -118,7 +118,7 @@ def test_a_proved_backup_is_not_taken_again(params):
     assert run(params, never, shards=[shard("metrics", "keep", 99)])["changed"] is False
 
 
-def test_a_proved_backup_that_changed_since_is_not_replaced(params):
+def test_a_verified_backup_that_changed_since_is_not_replaced(params):
     run(params)
     with open(os.path.join(params["dest"], STAMP + ".s3.tar.gz"), "ab") as stream:
         stream.write(b"x")
@@ -138,7 +138,7 @@ def test_a_backup_of_another_kind_is_not_replaced(params):
 
 
 @pytest.mark.parametrize("content", ["", "{}", "[]", '{"kind": "portable"}'])
-def test_a_note_that_cannot_be_understood_is_a_failure(params, content):
+def test_an_invalid_marker_is_a_failure(params, content):
     run(params)
     with open(os.path.join(params["dest"], "verified.json"), "w") as stream:
         stream.write(content)
@@ -146,7 +146,7 @@ def test_a_note_that_cannot_be_understood_is_a_failure(params, content):
         run(params, never)
 
 
-def test_what_an_interrupted_run_left_is_removed(params):
+def test_an_interrupted_backup_is_removed(params):
     failing = Program(PORTABLE, Result(1, "", "2026/11/21 01:25:13 backup failed: EOF\nbackup: EOF\n"))
     with pytest.raises(FleetError) as caught:
         run(params, failing)
@@ -160,7 +160,7 @@ def test_what_an_interrupted_run_left_is_removed(params):
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
-def test_what_this_module_did_not_make_is_left_alone(params, check_mode):
+def test_unrelated_files_are_kept(params, check_mode):
     shutil.copytree(PORTABLE, params["dest"])
     with pytest.raises(FleetError) as caught:
         run(params, never, check_mode)
@@ -185,7 +185,7 @@ def test_none_does_nothing(params):
     assert (result["changed"], result["verified"], result["files"]) == (False, False, 0)
 
 
-def test_a_program_without_end_is_told(params):
+def test_influxd_timeout_is_reported(params):
     with pytest.raises(FleetError) as caught:
         run(params, Program(PORTABLE, Result(124, "", "")))
     assert "timed out after 60 seconds" in str(caught.value)
@@ -208,7 +208,7 @@ def damaged(params):
     ("name", "size"),
     [(".s4.tar.gz", 0), (".s4.tar.gz", 20), (".s4.tar.gz", 287), (".s9.tar.gz", 458), (".meta", 0), (".meta", 737), (".manifest", 100)],
 )
-def test_a_cut_file_is_found(damaged, name, size):
+def test_a_truncated_file_is_found(damaged, name, size):
     verify, dest = damaged
     with open(os.path.join(dest, STAMP + name), "r+b") as stream:
         stream.truncate(size)
@@ -241,7 +241,7 @@ def test_a_flipped_byte_is_found(damaged):
 
 
 @pytest.mark.parametrize("extra", ["meta.00.pending", "metrics.keep.00001.00.pending"])
-def test_what_influxd_did_not_finish_is_found(damaged, extra):
+def test_an_unfinished_file_is_found(damaged, extra):
     verify, dest = damaged
     open(os.path.join(dest, extra), "w").close()
     assert extra in verify()
@@ -253,7 +253,7 @@ def test_the_number_of_manifests(damaged):
     assert "0 manifests" in verify()
 
 
-def test_a_manifest_of_nothing(damaged):
+def test_an_empty_manifest(damaged):
     """What influxd leaves for a database that it does not know."""
     verify, dest = damaged
     with open(os.path.join(dest, STAMP + ".manifest"), "w") as stream:
@@ -271,7 +271,7 @@ def test_a_manifest_of_nothing(damaged):
         ({"shards": [{"database": "metrics"}]}, "no 'policy'"),
     ],
 )
-def test_what_should_be_there_and_is_not(damaged, changes, expected):
+def test_missing_databases_and_shards(damaged, changes, expected):
     verify, _dest = damaged
     assert expected in verify(**changes)
 
@@ -295,7 +295,7 @@ def test_a_metastore_of_another_size_than_the_manifest_says(damaged):
     assert "does not hold 734 bytes" in verify()
 
 
-def test_a_shard_without_a_folder_is_in_no_backup(damaged, params, tmp_path):
+def test_a_shard_without_a_directory_is_in_no_backup(damaged, params, tmp_path):
     verify, dest = damaged
     without_shard_4(dest)
     assert "shard 4 of 'metrics', policy 'one_week' is missing" in verify()
@@ -362,7 +362,7 @@ def test_an_empty_file_is_no_backup_of_a_shard(old_params, legacy):
         ("meta.00", 23),
     ],
 )
-def test_a_cut_file_of_a_legacy_backup_is_found(old_params, legacy, name, size):
+def test_a_truncated_file_of_a_legacy_backup_is_found(old_params, legacy, name, size):
     shutil.copytree(str(legacy), old_params["dest"])
     with open(os.path.join(old_params["dest"], name), "r+b") as stream:
         stream.truncate(size)
@@ -371,7 +371,7 @@ def test_a_cut_file_of_a_legacy_backup_is_found(old_params, legacy, name, size):
     assert name in str(caught.value)
 
 
-def test_more_than_the_lengths_say_is_found(old_params, legacy):
+def test_trailing_bytes_are_found(old_params, legacy):
     shutil.copytree(str(legacy), old_params["dest"])
     with open(os.path.join(old_params["dest"], "meta.00"), "ab") as stream:
         stream.write(b"x")
@@ -407,7 +407,7 @@ def test_a_metadata_backup(params, tmp_path):
     assert (result["files"], result["bytes"], result["shards"], result["absent"]) == (1, 1644, 0, [])
 
 
-def test_a_metadata_backup_of_nothing(params, tmp_path):
+def test_an_empty_metadata_backup(params, tmp_path):
     (tmp_path / "source").mkdir()
     with pytest.raises(FleetError) as caught:
         run(params, Program(tmp_path / "source"), kind="metadata")

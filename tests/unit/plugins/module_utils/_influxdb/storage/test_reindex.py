@@ -59,7 +59,7 @@ def test_a_short_segment_means_compaction(tmpdir, segment, size, expected):
         ((1, 3), (1, 4), FULL, "tsi1", [TSI1], [INMEM]),
     ],
 )
-def test_what_the_old_version_finds(tmpdir, old, new, size, configured, before, after):
+def test_indexes_after_a_rollback(tmpdir, old, new, size, configured, before, after):
     db = database(tmpdir, before, size)
     run(tmpdir, old, new, configured)
     assert (contents(db), db.join("_series").exists()) == (after, size == FULL)

@@ -47,7 +47,7 @@ def assert_converted(server):
     for place in SHARDS:
         assert os.listdir(server.path("data", place)) == ["000000001-000000001.tsm"]
         assert os.path.isfile(server.path("data.dbfleet-b1", place))
-    assert [place for place in conversion.places(server.path("data")) if place.endswith(".tsm")] == []
+    assert [place for place in conversion.shard_paths(server.path("data")) if place.endswith(".tsm")] == []
 
 
 def test_every_shard_is_converted_and_its_file_kept_without_a_copy(server):
@@ -61,14 +61,14 @@ def test_every_shard_is_converted_and_its_file_kept_without_a_copy(server):
     assert len(server.tsm.calls) == 1
 
 
-def test_the_way_back_leaves_everything_as_it_was(server):
+def test_the_rollback_leaves_everything_as_it_was(server):
     server.work().convert()
     assert server.work().undo() == []
     assert server.now() == server.before
     assert server.work().convert()["shards"] == SHARDS
 
 
-def test_where_no_link_can_be_the_files_are_copied(server, monkeypatch):
+def test_files_are_copied_if_linking_fails(server, monkeypatch):
     def no_links(source, target):
         raise OSError(18, "Invalid cross-device link")
 
@@ -85,19 +85,19 @@ def test_a_conversion_that_was_killed_is_done_again_or_undone(server, die_at):
     with pytest.raises(Killed):
         server.work().convert()
     server.tsm.step = lambda: None
-    assert server.work().is_unproved()
+    assert server.work().is_unverified()
     work = server.work()
     if die_at % 2:
         assert work.convert()["shards"] == SHARDS
         assert_converted(server)
-        assert not work.is_unproved()
+        assert not work.is_unverified()
     else:
         assert work.undo() == []
         assert server.now() == server.before
 
 
 @pytest.mark.parametrize("name", ["unlink", "rename", "link"])
-def test_a_way_back_that_was_killed_goes_on(server, monkeypatch, name):
+def test_a_rollback_that_was_killed_continues(server, monkeypatch, name):
     server.work().convert()
     real, step = getattr(os, name), dying_at(3)
 
@@ -122,19 +122,19 @@ def test_a_summary_that_does_not_add_up_undoes_everything(server, summary, text)
     assert server.now() == server.before
 
 
-def test_values_that_are_no_numbers_are_told_and_not_missed(server):
+def test_filtered_nan_values_are_reported(server):
     server.tsm.summary = {"written": 3190, "nan": 10}
     assert server.work().convert()["filtered"] == 10
 
 
-def test_a_program_without_a_summary_is_not_believed(server, monkeypatch):
+def test_a_binary_without_a_summary_is_not_trusted(server, monkeypatch):
     monkeypatch.setattr(server.tsm, "summary", {"shards": "all"})
     with pytest.raises(FleetError):
         server.work().convert()
     assert server.now() == server.before
 
 
-def test_a_file_that_the_program_changes_is_found(server):
+def test_a_file_that_the_binary_changes_is_found(server):
     def scribble(path):
         os.utime(path, (1, 1))
 
@@ -144,7 +144,7 @@ def test_a_file_that_the_program_changes_is_found(server):
     assert "was changed by its conversion" in str(error.value)
 
 
-def test_a_broken_program_leaves_everything_as_it_was(server):
+def test_a_broken_binary_leaves_everything_as_it_was(server):
     server.tsm.fails = "2016/04/01 Failed to convert /x: unsupported value type *tsdb.Value\n"
     with pytest.raises(FleetError) as error:
         server.work().convert()
@@ -152,7 +152,7 @@ def test_a_broken_program_leaves_everything_as_it_was(server):
     assert server.now() == server.before
 
 
-def test_points_in_the_log_of_a_shard_are_not_left_behind(server):
+def test_unflushed_wal_points_are_refused(server):
     server.put("wal/{0}/00.000001.wal".format(ONE))
     before = server.now()
     with pytest.raises(FleetError) as error:
@@ -161,7 +161,7 @@ def test_points_in_the_log_of_a_shard_are_not_left_behind(server):
     assert server.now() == before
 
 
-def test_room_and_program_are_looked_at_first(server, monkeypatch):
+def test_disk_space_and_binary_are_checked_first(server, monkeypatch):
     with pytest.raises(FleetError) as error:
         server.work(program=server.path("nothing")).refuse()
     assert "There is no binary" in str(error.value)
@@ -210,7 +210,7 @@ def test_an_earlier_conversion_is_finished_where_only_the_last_step_is_missing(s
     assert os.listdir(server.path("data", ONE)) == ["000000001-000000001.tsm"]
 
 
-def test_what_an_earlier_conversion_left_half_done_is_moved_away(server):
+def test_a_partial_conversion_is_moved_aside(server):
     leave(server, ONE, file_is_gone=False)
     made = server.work().convert()
     assert made["shards"] == SHARDS
@@ -226,7 +226,7 @@ def test_a_rehearsal_converts_the_smallest_shard_of_each_format_elsewhere(server
     assert not os.path.exists(server.params()["scratch"])
 
 
-def test_a_rehearsal_with_a_broken_program_says_so(server):
+def test_a_rehearsal_with_a_broken_binary_is_reported(server):
     server.tsm.fails = "unsupported value type *tsdb.Value"
     with pytest.raises(FleetError):
         conversion.rehearse(server.params(), server.tsm, lambda seconds: None)
@@ -245,11 +245,11 @@ def test_a_file_that_changes_while_it_is_copied_is_not_rehearsed_with(server):
 
     conversion.tools.copy_entry, slept = busy, []
     try:
-        assert not conversion.copy_at_rest(path, target, slept.append)
+        assert not conversion.copy_if_stable(path, target, slept.append)
     finally:
         conversion.tools.copy_entry = real
     assert len(slept) == 4 and not os.path.exists(target)
-    assert conversion.copy_at_rest(path, target, slept.append)
+    assert conversion.copy_if_stable(path, target, slept.append)
 
 
 def works_on(server):
@@ -262,7 +262,7 @@ def works_on(server):
     return found
 
 
-def test_the_program_of_a_conversion_that_was_killed_is_ended_before_anything_else(server):
+def test_an_orphaned_converter_is_killed_first(server):
     server.tsm.step = dying_at(5)
     with pytest.raises(Killed):
         server.work().convert()
@@ -272,7 +272,7 @@ def test_the_program_of_a_conversion_that_was_killed_is_ended_before_anything_el
     assert orphan.wait() == -9
 
 
-def test_somebody_elses_conversion_is_not_disturbed(server):
+def test_an_unrelated_conversion_is_not_disturbed(server):
     other = works_on(server)
     with pytest.raises(FleetError) as error:
         server.work().refuse()

@@ -69,7 +69,7 @@ def new(tmp_path):
 @pytest.mark.parametrize(
     "content, peers", [(None, []), (b'["a:1", "b:1"]', ["a:1", "b:1"]), (b"[", None), (b"{}", None)]
 )
-def test_where_the_metadata_is_and_who_else_is_in_the_cluster(new, content, peers):
+def test_metastore_files_and_raft_peers(new, content, peers):
     if content is not None:
         make(new, "meta/peers.json", content)
     assert survey(new)["metastore"] == {"raft": False, "meta": True, "peers": peers}
@@ -96,7 +96,7 @@ def test_formats_of_real_shards(old):
     assert (found["data_bytes"], found["wal_bytes"], found["meta_bytes"]) == (491520, 7630, 65599)
 
 
-def test_shards_of_later_releases(new):
+def test_shards_of_later_versions(new):
     found = survey(new)
     assert [(shard["id"], shard["format"], shard["index"]) for shard in found["shards"]] == [
         (1, "tsm1", "inmem"),
@@ -125,7 +125,7 @@ def test_the_series_file_is_neither_a_shard_nor_counted(new):
 
 
 @pytest.mark.parametrize("name", ["5.tsm/000000001-000000001.tsm", "notes.txt"])
-def test_what_is_no_shard_is_told(new, name):
+def test_other_paths_are_reported(new, name):
     make(new, "data/metrics/keep/" + name, b"x")
     assert survey(new)["others"] == [str(new / "data/metrics/keep" / name.split("/")[0])]
 
@@ -184,7 +184,7 @@ def test_the_format_is_found_wherever_bolt_keeps_it(pages, expected):
     assert influxdb_shards.bolt_format(bolt(pages)) == expected
 
 
-def test_pages_that_lead_in_a_circle_end():
+def test_a_page_cycle_terminates():
     with pytest.raises(ValueError):
         influxdb_shards.bolt_format(bolt([(1, [(b"a", 2)])]))
 
@@ -213,13 +213,13 @@ def test_files_of_others_are_counted(new, monkeypatch):
     assert survey(new, group="somebody")["owners"]["data"]["foreign"] == 17
 
 
-def test_an_unknown_user_is_told(new):
+def test_an_unknown_user_is_reported(new):
     with pytest.raises(FleetError) as caught:
         survey(new, user="no-such-user")
     assert "no-such-user" in str(caught.value)
 
 
-def test_folders_that_are_not_there(tmp_path):
+def test_directories_that_are_missing(tmp_path):
     found = survey(tmp_path, user=ME)
     assert (found["shards"], found["data_bytes"]) == ([], 0)
     data = found["owners"]["data"]
@@ -242,7 +242,7 @@ def test_links_to_other_disks_are_followed_where_the_server_does(new, tmp_path, 
     assert (len(found["shards"]), found["wal_bytes"]) == (shards, wal)
 
 
-def test_a_link_to_a_disk_that_is_not_there_is_an_error(new, tmp_path):
+def test_a_link_to_a_disk_that_is_missing_is_an_error(new, tmp_path):
     (new / "data/metrics/keep/1").rename(tmp_path / "elsewhere")
     (new / "data/metrics/keep/1").symlink_to(tmp_path / "unmounted")
     with pytest.raises(FleetError) as caught:
@@ -250,13 +250,13 @@ def test_a_link_to_a_disk_that_is_not_there_is_an_error(new, tmp_path):
     assert str(new / "data/metrics/keep/1") in str(caught.value)
 
 
-def test_files_that_go_away_meanwhile_are_passed_over(new, monkeypatch):
+def test_files_that_go_away_meanwhile_are_skipped(new, monkeypatch):
     names = influxdb_shards.list_dir
     monkeypatch.setattr(influxdb_shards, "list_dir", lambda folder: names(folder) + ["gone.tmp"])
     assert len(survey(new)["shards"]) == 4
 
 
-def test_what_cannot_be_read_is_a_failure(new):
+def test_an_unreadable_path_is_a_failure(new):
     """A folder in place of a file: root may read everything else."""
     with pytest.raises(FleetError) as caught:
         influxdb_shards.file_format(str(new / "data"))
@@ -277,7 +277,7 @@ class TestElsewhere(object):
         found = survey(root, process=os.getpid())["elsewhere"]
         return [os.path.relpath(path, os.path.realpath(str(root))) for path in found]
 
-    def test_what_a_restart_would_find(self, new):
+    def test_shards_that_a_restart_would_find(self, new):
         with io.open(str(new / "data/metrics/keep/1/000000001-000000001.tsm"), "rb"):
             assert self.seen(new) == []
 
@@ -287,7 +287,7 @@ class TestElsewhere(object):
         with io.open(str(new / "disk/000000001-000000001.tsm"), "rb"):
             assert self.seen(new) == []
 
-    def test_a_database_that_a_start_would_pass_over_for_it_is_a_link(self, new):
+    def test_a_linked_database_that_a_restart_would_skip(self, new):
         os.rename(str(new / "data/metrics"), str(new / "disk"))
         os.symlink(str(new / "disk"), str(new / "data/metrics"))
         with io.open(str(new / "disk/keep/1/000000001-000000001.tsm"), "rb"):
@@ -299,7 +299,7 @@ class TestElsewhere(object):
             os.mkdir(str(new / "data"))
             assert self.seen(new) == ["data.old/metrics/keep/1"]
 
-    def test_a_log_that_was_removed(self, new):
+    def test_a_removed_wal(self, new):
         with io.open(str(new / "wal/metrics/keep/1/_00001.wal"), "rb"):
             shutil.rmtree(str(new / "wal"))
             assert self.seen(new) == ["wal/metrics/keep/1"]

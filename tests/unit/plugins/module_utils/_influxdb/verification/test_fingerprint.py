@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verifica
     Comparison,
     alternating,
 )
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import (
     Response,
     Transport,
     answer,
@@ -145,7 +145,7 @@ def test_the_same_data_is_equal(before):
     assert result["fingerprint"]["digest"] == before["digest"]
 
 
-def test_what_a_cluster_leaves_out_now_and_then_is_asked_for_in_another_way(before):
+def test_incomplete_cluster_counts_are_retried_with_whole_rows(before):
     transport = changed(recorded(RECORDING), FIRST_WEEK, "110", "11")
     [bucket] = [one for one in before["buckets"] if one["policy"] == "keep" and one["start"].startswith("2020-07-13")]
     counts = bucket["counts"]["cpu"]
@@ -213,7 +213,7 @@ def test_fewer_values_are_a_loss_and_more_are_not(before, old, new, expected):
         ({u"cpu": 7}, {}, True, 1),
     ],
 )
-def test_releases_before_0_13_misread_names_when_they_start(before, after, blanks_hidden, lost):
+def test_versions_before_0_13_misread_names_when_they_start(before, after, blanks_hidden, lost):
     nothing = {"databases": [], "users": []}
 
     def taken(counts):
@@ -226,7 +226,7 @@ def test_releases_before_0_13_misread_names_when_they_start(before, after, blank
     assert bool(comparison.skipped) == (blanks_hidden and u"disk io" in before)
 
 
-def test_a_shard_that_answers_nothing_is_a_loss_and_the_list_is_cut(before):
+def test_an_empty_shard_is_a_loss_and_the_list_is_capped(before):
     transport = recorded(RECORDING)
     [key] = [key for key in transport.answers if FIRST_WEEK.replace("13", "20") in key]
     transport.answers[key] = ['{"results":[{"statement_id":0}]}']
@@ -234,7 +234,7 @@ def test_a_shard_that_answers_nothing_is_a_loss_and_the_list_is_cut(before):
     assert (len(result["differences"]), result["difference_count"], result["equal"]) == (3, 5, False)
 
 
-def test_only_the_databases_that_are_asked_for(before):
+def test_only_the_requested_databases(before):
     taken = fingerprint(recorded(RECORDING), databases=["metrics"])["fingerprint"]
     assert [database["name"] for database in taken["metadata"]["databases"]] == ["metrics"]
     assert taken["buckets"] == [bucket for bucket in before["buckets"] if bucket["database"] == "metrics"]
@@ -280,7 +280,7 @@ def test_the_values_of_some_series_are_compared_too():
     assert result["differences"][0].endswith("""tags {"host": "a'b"}: values differ""")
 
 
-def test_a_lost_database_is_not_asked_for_its_points(before):
+def test_a_lost_database_is_not_queried_its_points(before):
     transport = changed(recorded(RECORDING), "SHOW DATABASES", u',["odd \\"name\\" \xe9.x"]', "")
     result = fingerprint(transport, baseline=before)
     assert result["differences"][0].startswith('Database "odd "name"')
@@ -289,7 +289,7 @@ def test_a_lost_database_is_not_asked_for_its_points(before):
     assert not [question for question in transport.asked if question.startswith(u"{0}|".format(ODD))]
 
 
-def test_what_has_expired_is_not_compared(before):
+def test_expired_data_is_not_compared(before):
     baseline = copy.deepcopy(before)
     bucket = baseline["buckets"][0]
     bucket.update(expiry="2020-07-29T00:00:00Z", counts={"tmp": {"v": 34}})
@@ -328,7 +328,7 @@ def test_the_order_of_counting(items, expected):
     assert alternating(items) == expected
 
 
-def test_a_baseline_with_less_covered_asks_for_no_more(before):
+def test_a_partial_baseline_limits_the_queries(before):
     baseline = fingerprint(recorded(RECORDING), row_budget=5)["fingerprint"]
     after = fingerprint(recorded(RECORDING), baseline=baseline)
     assert after["equal"] is True
@@ -336,7 +336,7 @@ def test_a_baseline_with_less_covered_asks_for_no_more(before):
 
 
 @pytest.mark.parametrize("baseline", [{}, {"schema": 2, "level": "points"}, {"schema": 1, "level": "all"}])
-def test_what_is_no_fingerprint_is_refused(baseline):
+def test_an_invalid_baseline_is_refused(baseline):
     with pytest.raises(FleetError):
         fingerprint(recorded(RECORDING), baseline=baseline)
 

@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestam
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import batches, tags_of
 from ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_fingerprint import OPTIONS
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.answers import Response, client_of
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import Response, client_of
 
 NOW, END = 100000, 604800
 RESAMPLE = "CREATE CONTINUOUS QUERY c ON d RESAMPLE FOR 2h BEGIN SELECT mean(v) INTO d.p.{0} FROM d.p.raw GROUP BY time(30m), * END"
@@ -158,7 +158,7 @@ def test_a_continuous_query_may_rewrite_its_recent_results(target, second, equal
     assert (result["equal"], bool(result["notes"])) == (equal, equal)
 
 
-def test_what_an_old_version_cannot_return_is_skipped():
+def test_unreadable_data_of_old_versions_is_skipped():
     assert len(Server(version="0.10.3", refusal="can not use field in GROUP BY clause: v").run()["not_compared"]) == 2
     [skipped] = Server(version="0.11.1", names=["m", "disk io"]).run()["not_compared"]
     assert "disk io" in skipped

@@ -81,17 +81,17 @@ def edited(edit):
         ),
     ],
 )
-def test_metadata_has_to_be_what_it_was(edit, expected):
+def test_changed_metadata_is_a_difference(edit, expected):
     assert metadata_differences(METADATA, edited(edit)) == expected
 
 
-def test_what_is_new_is_told_apart():
+def test_additions_are_reported_separately():
     after = edited(lambda all_, db: all_["users"].append({"name": "eve", "admin": True, "grants": {}}))
     assert metadata_additions(METADATA, after) == ['User "eve"']
     assert metadata_additions(after, METADATA) == []
 
 
-def test_a_property_that_the_old_release_does_not_show_is_no_difference():
+def test_a_property_that_the_old_version_does_not_show_is_no_difference():
     old = edited(lambda all_, db: db["retention_policies"][0].update(shard_group_duration=None))
     assert metadata_differences(old, METADATA) == []
 
