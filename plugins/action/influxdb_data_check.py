@@ -45,7 +45,7 @@ class ActionModule(FollowingAction):
 class Resumer(Reconnecting):
     """Passes the state that each call returns to the next. A call that is cut off is repeated."""
 
-    goes_on = "reading pauses"
+    disconnect_note = "reading pauses"
 
     def complete(self, call: Callable[[Answer], Answer]) -> Answer:
         """Return the result of the last call."""
@@ -53,7 +53,7 @@ class Resumer(Reconnecting):
         self._arguments: Answer = {}
         begun = self.clock()
         while True:
-            answer = self._reach()
+            answer = self._call_with_reconnect()
             progress = answer.get("progress", {})
             if progress.get("shards_total"):
                 rate = speed(0, progress["bytes_done"], progress["bytes_total"], self.clock() - begun)
@@ -62,5 +62,5 @@ class Resumer(Reconnecting):
                 return answer
             self._arguments = {"resume": answer["resume"]}
 
-    def _ask(self, _was_lost: bool) -> Answer:
+    def _call_module(self, _was_lost: bool) -> Answer:
         return self._call(self._arguments)

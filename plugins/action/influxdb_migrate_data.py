@@ -25,36 +25,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     playbook_alive,
 )
 
-MODULE = "dbfleet.upgrade.influxdb_migrate_data"
 WAIT = 20.0
 """Seconds that one call waits on the node, at most."""
 
 UNITS = ("B", "KiB", "MiB", "GiB", "TiB")
-
-
-class ActionModule(FollowingAction):
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        result: Answer = super().run(tmp, task_vars)
-        _validation, options = self.validate_argument_spec(argument_spec=OPTIONS)
-
-        def ask(limit: float, start: bool) -> Answer:
-            # Pass the raw arguments: validation expanded the paths for the controller.
-            asked = dict(self._task.args, limit=limit, start=start)
-            answer: Answer = self._execute_module(module_name=MODULE, module_args=asked, task_vars=task_vars)
-            return answer
-
-        name = (task_vars or {}).get("inventory_hostname", "")
-        follower = Follower(
-            ask=ask,
-            reset=self._reset,
-            say=lambda text: Display().display(f"{name}  migrate: {text}"),
-            driven=playbook_alive,
-            start=options["start"],
-            limit=options["limit"],
-            reconnect_timeout=options["reconnect_timeout"],
-        )
-        result.update(follower.follow())
-        return result
 
 
 class Follower(Reconnecting):
@@ -63,7 +37,7 @@ class Follower(Reconnecting):
     Only the first call may start the migration, so that an interrupted one is reported instead of restarted.
     """
 
-    goes_on = "a started migration continues on the server"
+    disconnect_note = "a started migration continues on the server"
 
     def __init__(
         self,
@@ -90,7 +64,7 @@ class Follower(Reconnecting):
         broken = 0
         while True:
             asked = self.clock()
-            result = self._reach()
+            result = self._call_with_reconnect()
             broken = broken + 1 if "module_stdout" in result else 0
             if "progress" in result:
                 result = self._combined(result)
@@ -126,8 +100,44 @@ class Follower(Reconnecting):
             self.shown = progress["shards_done"]
             self.say(format_progress(progress))
 
-    def _ask(self, _was_lost: bool) -> Answer:
+    def _call_module(self, _was_lost: bool) -> Answer:
         return self.ask(max(0.0, min(WAIT, self._left())), self.start and self.first is None)
+
+
+class ActionModule(FollowingAction):
+    """Also the base class for other modules that start a background job and wait for it up to a limit."""
+
+    module = "dbfleet.upgrade.influxdb_migrate_data"
+    label = "migrate"
+    spec = OPTIONS
+    start_option = "start"
+    follower = Follower
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
+        result: Answer = super().run(tmp, task_vars)
+        _validation, options = self.validate_argument_spec(argument_spec=self.spec)
+
+        def ask(limit: float, start: bool) -> Answer:
+            # Pass the raw arguments: validation expanded the paths for the controller.
+            args = {**self._task.args, "limit": limit, self.start_option: start}
+            answer: Answer = self._execute_module(module_name=self.module, module_args=args, task_vars=task_vars)
+            return answer
+
+        name = (task_vars or {}).get("inventory_hostname", "")
+        follower = self.follower(
+            ask=ask,
+            reset=self._reset,
+            say=lambda text: self._display_progress(f"{name}  {self.label}: {text}"),
+            driven=playbook_alive,
+            start=options[self.start_option],
+            limit=options["limit"],
+            reconnect_timeout=options["reconnect_timeout"],
+        )
+        result.update(follower.follow())
+        return result
+
+    def _display_progress(self, line: str) -> None:
+        Display().display(line)
 
 
 def overall(first: Answer, last: Answer, seconds: float) -> Answer:

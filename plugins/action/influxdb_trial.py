@@ -36,4 +36,4 @@ class ActionModule(FollowingAction):
 
 
 class TrialFollower(Resumer):
-    goes_on = "the trial removes itself after the reconnect timeout"
+    disconnect_note = "the trial removes itself after the reconnect timeout"

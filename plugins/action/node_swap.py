@@ -104,7 +104,7 @@ class Follower(Reconnecting):
     Polling stops once driven() is false: a worker can outlive a killed ansible-playbook, and must not resume a swap during a recovery.
     """
 
-    goes_on = "a swap that has begun continues by itself"
+    disconnect_note = "a swap that has begun continues by itself"
 
     def __init__(
         self,
@@ -127,7 +127,7 @@ class Follower(Reconnecting):
         broken = 0
         while True:
             begun = self.clock()
-            result = self._reach()
+            result = self._call_with_reconnect()
             broken = broken + 1 if "module_stdout" in result else 0
             if result.get("finished", not 0 < broken < BROKEN_LIMIT):
                 return self._end(result)
@@ -157,5 +157,5 @@ class Follower(Reconnecting):
         )
         return dict(result, failed=True, msg=message, disconnected=round(self.disconnected, 1))
 
-    def _ask(self, was_lost: bool) -> Answer:
+    def _call_module(self, was_lost: bool) -> Answer:
         return self.ask(was_lost)

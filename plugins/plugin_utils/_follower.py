@@ -45,7 +45,7 @@ def playbook_alive() -> bool:
 class Reconnecting:
     """Calls a module and reconnects as needed, until ansible-playbook is killed. say reports disconnects and reconnects."""
 
-    goes_on: ClassVar[str]
+    disconnect_note: ClassVar[str]
     """A lowercase clause that says what happens to the work during a disconnect."""
 
     def __init__(
@@ -65,20 +65,22 @@ class Reconnecting:
         self.sleep = sleep
         self.disconnected = 0.0
 
-    def _ask(self, was_lost: bool) -> Answer:
+    def _call_module(self, was_lost: bool) -> Answer:
         """Call the module. was_lost: the connection broke, so it should return immediately."""
         raise NotImplementedError
 
-    def _reach(self) -> Answer:
+    def _call_with_reconnect(self) -> Answer:
         """Return the module's result. Raises AnsibleConnectionFailure after reconnect_timeout."""
         lost_at: float | None = None
         attempt = 0
         while True:
             begun = self.clock()
             if not self.driven():
-                raise AnsibleActionFail(f"ansible-playbook has exited. {self.goes_on[0].upper()}{self.goes_on[1:]}")
+                raise AnsibleActionFail(
+                    f"ansible-playbook has exited. {self.disconnect_note[0].upper()}{self.disconnect_note[1:]}"
+                )
             try:
-                result = self._ask(lost_at is not None)
+                result = self._call_module(lost_at is not None)
             except AnsibleConnectionFailure:
                 lost_at = self.clock() if lost_at is None else lost_at
                 if self.clock() - lost_at >= self.reconnect_timeout:
@@ -93,7 +95,7 @@ class Reconnecting:
 
     def _pause(self, attempt: int, lost_at: float) -> None:
         if attempt == 0:
-            self.say(f"the connection is lost; {self.goes_on}; trying to reach the node again")
+            self.say(f"the connection is lost; {self.disconnect_note}; trying to reach the node again")
         left = self.reconnect_timeout - (self.clock() - lost_at)
         self.sleep(min(PAUSES[min(attempt, len(PAUSES) - 1)], max(0.0, left)))
         try:

@@ -203,7 +203,7 @@ def test_a_node_that_stays_down_is_unreachable() -> None:
 
 def test_a_node_that_comes_back_after_the_limit_is_queried_without_waiting() -> None:
     node = Node([late(1), LOST, LOST, LOST, late(2)])
-    assert node.follow(limit=22)["msg"].startswith("After 22 seconds 2 of 4")
+    assert node.follow(limit=22)["msg"].startswith("Timed out after 22 s with 2 of 4")
     assert node.asked[-1] == (0.0, False)
 
 
@@ -234,7 +234,7 @@ def test_a_module_that_was_killed_is_called_again_but_not_forever() -> None:
 def test_polling_stops_when_the_playbook_exits(answers: list[Any], killed_at: float, asked: int) -> None:
     node = Node(answers)
     node.killed_at = killed_at
-    with pytest.raises(AnsibleActionFail, match="ended"):
+    with pytest.raises(AnsibleActionFail, match="has exited"):
         node.follow()
     assert len(node.asked) == asked
 

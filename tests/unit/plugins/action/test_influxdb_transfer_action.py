@@ -5,9 +5,17 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
+import pytest
 from ansible.errors import AnsibleConnectionFailure
+from ansible.plugins.action import ActionBase
 
+from ansible_collections.dbfleet.upgrade.plugins.action import (
+    influxdb_compare,
+    influxdb_migrate_data,
+    influxdb_transfer,
+)
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_transfer import TransferFollower
 
 
@@ -60,4 +68,25 @@ def test_the_limit_is_that_of_the_whole() -> None:
     result, _said, _asked = follow([dict(late), dict(late)], 40.0)
     assert (
         result["msg"].startswith("After 40 seconds 1 of 2 shards are done") and "joins the running job" in result["msg"]
+    )
+
+
+@pytest.mark.parametrize(
+    ("plugin", "args", "start_option"),
+    [
+        (influxdb_migrate_data, {}, "start"),
+        (influxdb_transfer, {"data_nodes": [{"host": "data1"}]}, "begin"),
+        (influxdb_compare, {"data_nodes": [{"host": "data1"}]}, "begin"),
+    ],
+)
+def test_each_action_calls_its_own_module_with_its_own_options(plugin, args, start_option, monkeypatch):
+    monkeypatch.setattr(ActionBase, "run", lambda *_args: {})
+    action = plugin.ActionModule.__new__(plugin.ActionModule)
+    action._task = Mock(args={**args, "limit": 0})
+    action._execute_module = Mock(return_value={"failed": True, "reason": "credentials", "msg": "refused"})
+    assert action.run(None, {})["reason"] == "credentials"
+    action._execute_module.assert_called_once_with(
+        module_name="dbfleet.upgrade." + plugin.__name__.rpartition(".")[2],
+        module_args={**args, "limit": 0, start_option: True},
+        task_vars={},
     )

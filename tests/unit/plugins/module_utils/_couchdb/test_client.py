@@ -495,7 +495,7 @@ def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
         ("GET", requests.exceptions.ConnectTimeout("timed out"), 1, "unreachable", "timed out"),
         ("GET", requests.exceptions.SSLError("certificate has expired"), 1, "tls", "has expired"),
         ("GET", requests.exceptions.SSLError("EOF occurred in violation of protocol"), 1, "tls", "does not use HTTPS"),
-        ("GET", requests.exceptions.SSLError("hostname 'x' doesn't match 'y'"), 1, "tls", "another name"),
+        ("GET", requests.exceptions.SSLError("hostname 'x' doesn't match 'y'"), 1, "tls", "another host name"),
     ],
 )
 def test_a_connection_that_fails_for_good_says_why(monkeypatch, method, outcome, attempts, reason, words):

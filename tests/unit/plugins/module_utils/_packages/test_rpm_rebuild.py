@@ -133,5 +133,5 @@ def test_download_uses_the_available_tool(node):
 
 
 def test_a_node_without_a_way_to_download(node):
-    with pytest.raises(FleetError, match="neither dnf nor yum nor zypper"):
+    with pytest.raises(FleetError, match="dnf, yum and zypper are all missing"):
         node.packages().download("influxdb", "1.4.3-1", node.root)

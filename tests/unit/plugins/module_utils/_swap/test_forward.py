@@ -1151,7 +1151,7 @@ class TestRefusal(object):
         host.put("stage/old.deb", "1.2.0")
         with pytest.raises(FleetError) as caught:
             swap(host, state="restored", rollback_package=package(host, OLD)._replace(version="1.2.0-1"))
-        assert "belong to 1.3.9-1" in str(caught.value)
+        assert "belongs to 1.3.9-1" in str(caught.value)
 
 
 def with_client(host):

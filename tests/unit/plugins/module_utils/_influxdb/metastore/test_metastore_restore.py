@@ -256,7 +256,7 @@ def test_a_copy_of_another_state_is_not_replaced(site):
     assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
     write(os.path.join(site["meta_dir"], "raft.db"), b"the old release went on")
     digest = digest_of(os.path.join(site["meta_dir"], "raft.db"))
-    assert "another state" in refused(site, raft_sha256=digest)
+    assert "earlier state" in refused(site, raft_sha256=digest)
     assert run(site, Program(), raft_sha256=digest, keep=site["keep"] + "-2")["changed"] is True
 
 
