@@ -5,5 +5,5 @@
     fleet_group: all
     fleet_path: auto
     fleet_direction: recover
-    # A database node that Ansible does not reach can leave maintenance all the same, if it was named.
+    # A selected CouchDB node that SSH cannot reach leaves maintenance mode through its API.
     fleet_remote_role: "{{ 'cloudant_db' if (fleet_hosts is defined or ansible_limit | default('')) and cloudant_db_admin_user is defined else '' }}"

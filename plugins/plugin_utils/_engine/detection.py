@@ -43,7 +43,7 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
     findings = list(facts.get("fleet_findings") or [])
     seen = bool(node or findings)
     return {
-        # A path that moves data finds the release in the cluster that it moves to.
+        # A path that moves data takes the version of the destination cluster.
         "target_version": str(node.get("target_version") or target_version(facts)),
         "accept": accepted_ids(facts["fleet_wish"]["accept"]),
         "package": node.get("package"),
@@ -83,7 +83,9 @@ def role_of(
     state = seen["node"]["state"]
     lock = state["lock"] or {}
     packages = [one["package"] for one in (seen["node"], *seen["others"])]
-    installed = [str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_one(one, package)]
+    installed = [
+        str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_installed(one, package)
+    ]
     joining = _role_of_join(state.get("join") or {}, direction, groups)
     roles = [lock.get("path"), _role_of_change(state), joining, *installed]
     return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
@@ -96,7 +98,7 @@ def _role_of_change(state: Mapping[str, Any]) -> str:
     return next((path.role for path in PATHS if path.id in begun), "")
 
 
-def _is_one(product: Mapping[str, Any], package: Mapping[str, Any]) -> bool:
+def _is_installed(product: Mapping[str, Any], package: Mapping[str, Any]) -> bool:
     """Return whether the package is installed, and older than the product's "before" version if it has one."""
     end, found = parse(product.get("before") or ""), parse(package.get("upstream") or "")
     return bool(package["installed"]) and (end is None or (found is not None and found.release < end.release))
@@ -105,8 +107,8 @@ def _is_one(product: Mapping[str, Any], package: Mapping[str, Any]) -> bool:
 def detected(node: Mapping[str, Any], findings: Sequence[Mapping[str, Any]]) -> str:
     """Return the product, version and blockers of a node as one line."""
     what = f"{node.get('product', 'unknown')} {node.get('version') or '?'}"
-    grave = [str(finding["id"]) for finding in findings if finding["severity"] in ("error", "blocker")]
-    return f"{what}: {', '.join(grave)}" if grave else what
+    blockers = [str(finding["id"]) for finding in findings if finding["severity"] in ("error", "blocker")]
+    return f"{what}: {', '.join(blockers)}" if blockers else what
 
 
 def _role_of_join(join: Mapping[str, Any], direction: str, groups: Sequence[str]) -> str:

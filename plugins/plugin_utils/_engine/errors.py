@@ -21,8 +21,8 @@ def reason(result: Mapping[str, Any]) -> str:
             return reason(item)
     message = _WRAPPED.sub("", str(result.get("msg") or "").strip())
     if message.startswith(("MODULE FAILURE", "non-zero return code")) or not message:
-        told = ("module_stderr", "stderr", "exception", "stdout")
-        errors = next((text for name in told if (text := str(result.get(name) or "").strip())), "")
+        streams = ("module_stderr", "stderr", "exception", "stdout")
+        errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")
         message = errors.splitlines()[-1] if errors else message or "no reason was given"
     return message if message.endswith((".", "!", "?")) else message + "."
 
@@ -35,10 +35,10 @@ def hook_reason(result: Mapping[str, Any], hook: str, task: str, no_log: Any) ->
 
 def unseen(result: Mapping[str, Any], task: str = "") -> dict[str, str]:
     """Return the finding for a node that could not be inspected. The task is named if its result has no reason."""
-    told = result.get("reason")
+    reason_id = result.get("reason")
     return {
-        "id": str(told or "detect-failed"),
+        "id": str(reason_id or "detect-failed"),
         "severity": "error",
-        "message": reason(result) if told else f"{task}: {reason(result)}",
+        "message": reason(result) if reason_id else f"{task}: {reason(result)}",
         "remedy": "Fix this error and run again",
     }

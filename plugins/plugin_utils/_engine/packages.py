@@ -23,27 +23,29 @@ def moves(path: str) -> bool:
 
 def packages(hosts: Sequence[str], hostvars: Facts, path: str) -> list[dict[str, Any]]:
     """Return each distinct {package, version} that the hosts request. A rollback package has no expected version."""
-    asked: list[dict[str, Any]] = []
+    found: list[dict[str, Any]] = []
     for host in hosts:
-        wish = requested(host, hostvars)
-        if moves(path) and not (wish.get("joins") and wish["package"]):
+        settings = requested(host, hostvars)
+        if moves(path) and not (settings.get("joins") and settings["package"]):
             continue
-        new, old = _sources(wish, "package").values(), _sources(wish, "rollback_package").values()
+        new, old = _sources(settings, "package").values(), _sources(settings, "rollback_package").values()
         if not new:
             raise FleetError(f"fleet_package is not set for {host}", remedy="pass -e fleet_package=PATH_OR_URL")
-        asked += [{"package": one, "version": "" if moves(path) else _expected_version(host, wish, one)} for one in new]
-        asked += [{"package": one, "version": ""} for one in old]
-    return [one for number, one in enumerate(asked) if one not in asked[:number]]
+        found += [
+            {"package": one, "version": "" if moves(path) else _expected_version(host, settings, one)} for one in new
+        ]
+        found += [{"package": one, "version": ""} for one in old]
+    return [one for number, one in enumerate(found) if one not in found[:number]]
 
 
-def _sources(wish: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+def _sources(settings: Mapping[str, Any], name: str) -> Mapping[str, Any]:
     """Return the packages by format (deb, rpm), or the single package under the key ""."""
-    package = package_source(wish[name], wish.get(f"{name}_checksum", ""))
+    package = package_source(settings[name], settings.get(f"{name}_checksum", ""))
     return package if set(package) <= {"deb", "rpm"} else {"": package}
 
 
-def _expected_version(host: str, wish: Mapping[str, Any], source: Mapping[str, Any]) -> str:
-    target = str(wish["target_version"] or "")
+def _expected_version(host: str, settings: Mapping[str, Any], source: Mapping[str, Any]) -> str:
+    target = str(settings["target_version"] or "")
     if not target or (target == FROM_PACKAGE and source.get("repository")):
         raise FleetError(
             f"fleet_target_version is {'not set' if target else 'empty'} for {host}",
@@ -52,13 +54,13 @@ def _expected_version(host: str, wish: Mapping[str, Any], source: Mapping[str, A
     return "" if target == FROM_PACKAGE else target
 
 
-def packages_of(results: Sequence[Facts], wish: Facts, told: str) -> dict[str, dict[str, Any]]:
-    """Return the node's packages as {new, old}, each {} if unknown. told is the output of the connection probe."""
-    if "machine=" not in told:
+def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[str, dict[str, Any]]:
+    """Return the node's packages as {new, old}, each {} if unknown. probe is the output of the connection probe."""
+    if "machine=" not in probe:
         return {"new": {}, "old": {}}
-    kind = "rpm" if "packages=rpm" in told else "deb"
+    kind = "rpm" if "packages=rpm" in probe else "deb"
     return {
-        name: _package_of(results, _sources(wish, given), kind, given)
+        name: _package_of(results, _sources(settings, given), kind, given)
         for name, given in (("new", "package"), ("old", "rollback_package"))
     }
 

@@ -26,7 +26,7 @@ def settings(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
             remedy="check the inventory (-i), fleet_hosts, fleet_slice and --limit",
         )
     by_host = {host: requested(host, hostvars)["run"] for host in hosts}
-    return {name: _agreed(name, {host: run[name] for host, run in by_host.items()}) for name in by_host[hosts[0]]}
+    return {name: _common_value(name, {host: run[name] for host, run in by_host.items()}) for name in by_host[hosts[0]]}
 
 
 def requested(host: str, hostvars: Facts) -> Mapping[str, Any]:
@@ -40,9 +40,9 @@ def requested(host: str, hostvars: Facts) -> Mapping[str, Any]:
     return collected
 
 
-def _agreed(name: str, told: Mapping[str, Any]) -> Any:
+def _common_value(name: str, by_host: Mapping[str, Any]) -> Any:
     values: dict[str, list[str]] = {}
-    for host, value in told.items():
+    for host, value in by_host.items():
         values.setdefault(repr(value), []).append(host)
     if len(values) > 1:
         found = "; ".join(f"{value} for {name_list(names, 3)}" for value, names in values.items())
@@ -51,7 +51,7 @@ def _agreed(name: str, told: Mapping[str, Any]) -> Any:
             "one value for all hosts of a run",
             f"set fleet_{name} where all of them see it, for example in group_vars/all or with -e",
         )
-    return next(iter(told.values()))
+    return next(iter(by_host.values()))
 
 
 def soak_seconds(value: Any) -> int:

@@ -1,5 +1,5 @@
 ---
-# What users set; the same for every path. Described in meta/argument_specs.yml.
+# Settings for every path; see meta/argument_specs.yml.
 fleet_target_version: "{{ __fleet_package_version }}"
 fleet_package: {}
 fleet_package_checksum: ""

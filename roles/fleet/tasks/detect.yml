@@ -15,13 +15,13 @@
     - name: Select the node's packages, hooks and peers
       ansible.builtin.set_fact:
         fleet_machine: "{{ __fleet_reached | dbfleet.upgrade.fleet('machine') }}"
-        fleet_packages: "{{ hostvars['localhost'].fleet_packages_read.results | dbfleet.upgrade.fleet('packages_of', fleet_wish, __fleet_told) }}"
+        fleet_packages: "{{ hostvars['localhost'].fleet_packages_read.results | dbfleet.upgrade.fleet('packages_of', fleet_wish, __fleet_probe) }}"
         fleet_peers: "{{ __fleet_start.peers.get(inventory_hostname, []) }}"
         fleet_hook_files: "{{ __fleet_start.hooks.get(inventory_hostname, {}) }}"
-        fleet_hooks_pending: "{{ 'hooks-pending' in __fleet_told and inventory_hostname in __fleet_start.hooks }}"
-        fleet_unreachable: "{{ '' if 'machine=' in __fleet_told else __fleet_reached | dbfleet.upgrade.fleet('reason') }}"
+        fleet_hooks_pending: "{{ 'hooks-pending' in __fleet_probe and inventory_hostname in __fleet_start.hooks }}"
+        fleet_unreachable: "{{ '' if 'machine=' in __fleet_probe else __fleet_reached | dbfleet.upgrade.fleet('reason') }}"
       vars:
-        __fleet_told: "{{ __fleet_reached.stdout | default('') }}"
+        __fleet_probe: "{{ __fleet_reached.stdout | default('') }}"
 
     - name: Skip a node that is unreachable or locked by another run
       ansible.builtin.include_tasks: unavailable.yml

@@ -1,5 +1,5 @@
 ---
-# For the roles of paths. Where nobody has read the package, nobody knows what it asks for.
+# Dependencies are known only for a package that was read.
 - name: Check whether the new version can be installed
   when: fleet_offer.relations is defined
   block:

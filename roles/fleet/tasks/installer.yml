@@ -1,5 +1,5 @@
 ---
-# What can be proved of an installer is its SHA-256, and the controller did so. It keeps its name and can be run.
+# The controller has verified the installer's checksum.
 - name: Create the staging directory
   ansible.builtin.file:
     path: "{{ fleet_state_dir }}/stage"

@@ -7,7 +7,7 @@
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ fleet_packages.new.path | default(omit) }}"
     sources: [repository]
-    # Of a repository's package: the digest of the one that the plan was made with.
+    # For a repository package, the checksum in the plan.
     sha256: "{{ fleet_packages.new.sha256 | default(fleet_change.sha256) or omit }}"
   register: __fleet_new
 
@@ -38,8 +38,8 @@
   ansible.builtin.set_fact:
     fleet_new_package: "{{ __fleet_new }}"
     fleet_old_package: "{{ {} if __fleet_old is skipped else __fleet_old }}"
-    fleet_rollback_staged: "{{ __fleet_way_back }}"
+    fleet_rollback_staged: "{{ __fleet_rollback }}"
     fleet_displaced_packages: "{{ __fleet_displaced.results | map('dbfleet.upgrade.fleet', 'swap_package') }}"
-    fleet_staged_detail: "{{ __fleet_new.path | basename }}, rollback package {{ __fleet_way_back.source | default('none') }}"
+    fleet_staged_detail: "{{ __fleet_new.path | basename }}, rollback package {{ __fleet_rollback.source | default('none') }}"
   vars:
-    __fleet_way_back: "{{ {} if __fleet_old is skipped else __fleet_old | dbfleet.upgrade.fleet('way_back', fleet_rollback_package) }}"
+    __fleet_rollback: "{{ {} if __fleet_old is skipped else __fleet_old | dbfleet.upgrade.fleet('way_back', fleet_rollback_package) }}"

@@ -1,5 +1,5 @@
 ---
-# Goes on only where every node that changes at once with this one came as far as fleet_step.
+# Fails unless every node that changes together with this one has reached fleet_step.
 - name: Find the nodes that have not reached this step
   ansible.builtin.set_fact:
     __fleet_behind: "{{ __fleet_plan | dbfleet.upgrade.fleet('turn', inventory_hostname)

@@ -1,6 +1,6 @@
 ---
-# How a product is recognised on a host; one row for each role that is built.
-# With before, only a release before that one.
+# How each product is detected, and the role that upgrades it.
+# before: the row matches only older versions.
 fleet_products:
   - name: influxdb (0.7 and 0.8)
     role: influxdb_legacy
