@@ -201,6 +201,10 @@ class CallbackModule(Default):
         if not self._is_ours(result._task):
             super().v2_runner_retry(result)
 
+    def v2_playbook_on_no_hosts_remaining(self) -> None:
+        if self._others or not self._reported:
+            super().v2_playbook_on_no_hosts_remaining()
+
     def v2_playbook_on_stats(self, stats: Any) -> None:
         """Print the recap only with -v, or if the user's own plays ran."""
         if self._screen:
