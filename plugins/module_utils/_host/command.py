@@ -13,7 +13,7 @@ import os
 import subprocess
 
 try:
-    from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -23,11 +23,11 @@ Result = collections.namedtuple("Result", ["rc", "out", "err"])
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
-def run_command(argv, environ=None, data=None):
-    # type: (List[str], Optional[Dict[str, str]], Optional[str]) -> Result
+def run_command(argv, environ=None, data=None, account=None):
+    # type: (List[str], Optional[Dict[str, str]], Optional[str], Any) -> Result
     """Run argv without a shell, in the C locale, with a clean environment plus environ. data is its standard input.
 
-    The caller's INFLUXDB_* variables would otherwise change the defaults that influxd prints.
+    The caller's INFLUXDB_* variables would otherwise change the defaults that influxd prints. account is the Account to run as.
     """
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": os.path.expanduser("~"), "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})
@@ -41,6 +41,7 @@ def run_command(argv, environ=None, data=None):
                 stderr=subprocess.PIPE,
                 env=env,
                 close_fds=True,
+                preexec_fn=account.switch if account else None,
             )
             out, err = process.communicate(None if data is None else data.encode("utf-8"))
     except OSError as error:

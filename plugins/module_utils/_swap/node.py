@@ -14,6 +14,7 @@ import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes, finish, launch, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
@@ -79,10 +80,17 @@ def node_from(parameters, log):
 
     service = manager(parameters["service"], start, finish)
     binary = parameters.get("binary")
-    packages = ArchiveManager(binary, parameters["state_dir"]) if binary else package_manager(parameters)(installer(log, start), time.sleep)
+    packages = _archive_manager(parameters) if binary else package_manager(parameters)(installer(log, start), time.sleep)
     # The tools of an archive install are beside the server.
     run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
     return Node(service, packages, Processes(), probe, old_probe, log, run, finish, time.time, monotonic, time.sleep)
+
+
+def _archive_manager(parameters):
+    # type: (Dict[str, Any]) -> ArchiveManager
+    processes = procfs.find(os.path.basename(parameters["binary"]))
+    service = service_info.service(parameters["service"], service_info.init_system(run_command), processes, run_command)
+    return ArchiveManager(parameters["binary"], parameters["state_dir"], service=service)
 
 
 def package_manager(parameters, run=run_command):

@@ -12,11 +12,12 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import staged
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,24 +33,25 @@ def detect(names, service, processes, state_dir, run):
     # Recovery and rollback need the staged record if a script starts the stopped service, or if the service has a custom name.
     candidates += [one.get("binary", "") for one in staged(os.path.join(state_dir, "stage"))]
     binary = next((path for path in candidates if os.path.isabs(path) and os.path.basename(path) == program and architecture(path)), "")
-    found = fields(binary, run) if binary and not _is_packaged(binary, run) else {}
+    found = fields(binary, run, service) if binary and not _is_packaged(binary, run) else {}
     # A data node and InfluxDB OSS have the same binary and service names.
     if not found.get("version") or (found["name"] == "influxdb") != (names["package"] == "influxdb"):
         return {}
     return dict(found, manager="archive", installed=True, status="installed", upstream=found["version"], binary=binary)
 
 
-def fields(binary, run):
-    # type: (str, Callable[..., Any]) -> Dict[str, str]
+def fields(binary, run, service=None):
+    # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> Dict[str, str]
     """Return name, version and arch of an installed server."""
-    found = version(binary, run)
+    found = version(binary, run, service)
     return {"name": tar_file.package_name(found, os.path.basename(binary)), "version": found, "arch": architecture(binary)}
 
 
-def version(binary, run):
-    # type: (str, Callable[..., Any]) -> str
-    """Return the version that a server binary prints, or ""."""
-    match = re.search(r"^InfluxDB\D*(\d\S*)", run([binary, "version"]).out, re.MULTILINE)
+def version(binary, run, service=None):
+    # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> str
+    """Return the version that a server binary prints, or "". It runs as the service's user, who may be able to replace it."""
+    output = run([binary, "version"], account=account_for(binary, service)).out if os.path.exists(binary) else ""
+    match = re.search(r"^InfluxDB\D*(\d\S*)", output, re.MULTILINE)
     return str(_release.canonical(match.group(1))) if match and _release.FORM.match(match.group(1)) else ""
 
 

@@ -28,15 +28,16 @@ except ImportError:  # Python 2.7 on the node has no typing
 class ArchiveManager(object):
     """Manages the binaries of one service. While STATE_DIR/archive.json exists, an installation is incomplete."""
 
-    def __init__(self, binary, state_dir, run=run_command):
-        # type: (str, str, Callable[..., Any]) -> None
+    def __init__(self, binary, state_dir, run=run_command, service=None):
+        # type: (str, str, Callable[..., Any], Any) -> None
         self._binary = binary
         self._marker = os.path.join(state_dir, "archive.json")
         self._run = run
+        self._service = service
 
     def installed(self, _name):
         # type: (str) -> Installed
-        return Installed(installation.version(self._binary, self._run), not os.path.exists(self._marker))
+        return Installed(installation.version(self._binary, self._run, self._service), not os.path.exists(self._marker))
 
     def fields(self, path):
         # type: (str) -> Fields
@@ -71,7 +72,7 @@ class ArchiveManager(object):
         for name in names:
             copy_attributes(targets[name], targets[name] + files.NEW)
         server, expected = os.path.basename(self._binary), self.fields(path).version
-        found = installation.version(targets[server] + files.NEW, self._run)
+        found = installation.version(targets[server] + files.NEW, self._run, self._service)
         if found != expected:
             problem = "reports version " + found if found else "does not run on this host"
             raise FleetError("{0} from {1} {2}".format(server, path, problem), "version " + expected, "use another build")

@@ -17,8 +17,9 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account, account_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installable, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import ArchiveManager
@@ -33,7 +34,7 @@ def executable(version):
     return HEAD + "InfluxDB v{0} (git: x)".format(version).encode()
 
 
-def run(argv):
+def run(argv, account=None):
     """A fake executable prints its own text; no package owns anything."""
     if argv[1] != "version" or not os.path.exists(argv[0]):
         return Result(1, "", "")
@@ -198,3 +199,32 @@ def test_a_mounted_binary_cannot_be_replaced(tmpdir, host):
     real = os.path.realpath(host.binary)
     tmpdir.join("mounts").write("1 2 0:1 / {0} rw - ext4\n".format(real))
     assert installable.describe({"binary": host.binary}, [], run, str(tmpdir.join("mounts")))["fixed"] == [{"path": real, "why": "mounted"}]
+
+
+def test_the_binary_runs_as_the_user_of_the_service(tmpdir, host):
+    accounts = []
+
+    def recording(argv, account=None):
+        accounts.extend([account] if argv[1] == "version" else [])
+        return run(argv)
+
+    service = {"exec": host.binary, "user": "54321", "group": "54322"}
+    installation.detect({"package": "influxdb-data", "program": "influxd"}, service, [], host.state, recording)
+    manager = ArchiveManager(host.binary, host.state, recording, service)
+    manager.install(pack(tmpdir))
+    manager.installed("")
+    assert accounts == [(54321, 54322)] * 3
+
+
+def test_without_a_service_the_process_decides(host, monkeypatch):
+    processes = [{"exe": "/other/influxd", "user": "root"}, {"exe": os.path.realpath(host.binary), "user": "54321"}]
+    monkeypatch.setattr(procfs, "find", lambda _program: processes)
+    assert account_for(host.binary) == (54321, 54321)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_the_owner_is_the_last_resort_and_privileges_are_dropped(host):
+    os.chown(host.binary, 54321, 0)
+    assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321)
+    assert account_for(host.binary, {"user": None, "exec": host.binary + " run"}).uid == 0
+    assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322)).out.split() == ["54321", "54322"]
