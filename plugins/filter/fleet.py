@@ -45,6 +45,7 @@ FUNCTIONS = {
     "_engine.inventory": ("members",),
     "_engine.packages": ("moves", "packages", "packages_of", "swap_package", "way_back"),
     "_engine.peers": ("peer_findings", "peer_gate", "peers_to_check"),
+    "_engine.products": ("inspection_options",),
     "_engine.results": ("report_nodes", "unfinished_nodes"),
     "_engine.settings": ("settings",),
     "_engine.start": ("refusal", "start"),

@@ -16,6 +16,9 @@
 
     - name: Check the cluster members that the limit excludes
       dbfleet.upgrade.node_cleanup:
+        # This host's inventory value does not apply to another host, but a play variable does.
+        state_dir: "{{ hostvars[item].fleet_state_dir
+          | default(fleet_state_dir if fleet_state_dir is defined and 'fleet_state_dir' not in hostvars[inventory_hostname] else '/var/lib/dbfleet') }}"
       delegate_to: "{{ item }}"
       loop: "{{ inventory_hostname | dbfleet.upgrade.fleet('cleanup_peers', hostvars, __cleanup_outside) if ansible_limit | default('') else [] }}"
       check_mode: true

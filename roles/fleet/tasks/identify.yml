@@ -1,20 +1,20 @@
 ---
-- name: Query the installed packages
-  dbfleet.upgrade.node_info:
-    package: "{{ fleet_products[0].product.package }}"
-    program: "{{ fleet_products[0].product.program }}"
-    service: "{{ fleet_products[0].product.service }}"
-    others: "{{ fleet_products[1:] | map(attribute='product') }}"
-    state_dir: "{{ fleet_state_dir }}"
-  register: __fleet_identified
+- name: Inspect this host
+  ansible.builtin.import_tasks: inspect_products.yml
+  vars:
+    __fleet_inspected: [{name: "{{ inventory_hostname }}"}]
 
-- name: Choose the role
+- name: Select the product's role
   ansible.builtin.set_fact:
-    fleet_role: "{{ __fleet_identified | dbfleet.upgrade.fleet('role_of', fleet_products, __fleet_run.direction, group_names) }}"
+    fleet_role: "{{ __fleet_product_states.results[0] | dbfleet.upgrade.fleet('role_of', fleet_products, __fleet_run.direction, group_names) }}"
+  when: __fleet_product_states.results[0].node is defined
 
-- name: Refuse a host on which no known product is installed
+- name: Require a supported product
   ansible.builtin.fail:
-    msg: >-
-      None of the products that this collection upgrades is installed as a package ({{ fleet_products | map(attribute='name') | join(', ') }}).
-      Take the host out of the fleet (fleet_hosts), or install the product from its package.
+    msg: "{{ __fleet_no_product if 'node' in __fleet_product_states.results[0] else __fleet_product_states.results[0] | dbfleet.upgrade.fleet('reason') }}"
   when: fleet_role | length == 0
+  vars:
+    __fleet_no_product: >-
+      No supported product was found ({{ fleet_products | map(attribute='name') | join(', ') }}).
+      If its package or service has a custom name, set the role's variable, such as influxdb_service or influxdb_enterprise_package.
+      Otherwise exclude the host with fleet_hosts.

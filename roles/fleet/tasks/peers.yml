@@ -2,7 +2,7 @@
 # Two runs that lock at the same moment see each other. The later run gives up, and the earlier one waits for that.
 - name: Read the locks of the peers
   dbfleet.upgrade.node_lock:
-    state_dir: "{{ hostvars[item.name].fleet_state_dir | default(fleet_state_dir) }}"
+    state_dir: "{{ __fleet_inspection.state_dir }}"
     run_id: "{{ __fleet_run.id }}"
     # A long backup does not renew the lock, so silence must not count as the end of another controller's run.
     ttl: 1000000000
@@ -20,14 +20,6 @@
   ignore_unreachable: true
 
 - name: Read the state of the peers
-  dbfleet.upgrade.node_info:
-    package: "{{ fleet_products[0].product.package }}"
-    program: "{{ fleet_products[0].product.program }}"
-    service: "{{ fleet_products[0].product.service }}"
-    others: "{{ fleet_products[1:] | map(attribute='product') }}"
-    state_dir: "{{ hostvars[item.name].fleet_state_dir | default(fleet_state_dir) }}"
-  delegate_to: "{{ item.name }}"
-  loop: "{{ __fleet_peers }}"
-  register: __fleet_peer_states
-  failed_when: false
-  ignore_unreachable: true
+  ansible.builtin.import_tasks: inspect_products.yml
+  vars:
+    __fleet_inspected: "{{ __fleet_peers }}"

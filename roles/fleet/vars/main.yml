@@ -35,7 +35,13 @@ __fleet_start: "{{ hostvars['localhost'].fleet_start | mandatory(__fleet_skipped
 __fleet_settings: "{{ hostvars['localhost'].fleet_settings | mandatory(__fleet_skipped) }}"
 __fleet_plan: "{{ hostvars['localhost'].fleet_planning.plan | mandatory(__fleet_skipped) }}"
 
-__fleet_peer_findings: "{{ __fleet_peer_locks.results | dbfleet.upgrade.fleet('peer_findings', __fleet_peer_states.results, __fleet_run.direction) }}"
+# Package names, service names and state directory of the host item.name.
+__fleet_inspection: "{{ fleet_products | dbfleet.upgrade.fleet('inspection_options', hostvars[item.name], hostvars[inventory_hostname],
+  dict(__fleet_name_variables | zip(query('ansible.builtin.vars', *__fleet_name_variables)))) }}"
+__fleet_name_variables: "{{ query('ansible.builtin.varnames', '^fleet_state_dir$',
+  '^(' ~ fleet_products | map(attribute='role') | join('|') ~ ')_(package|service)$') }}"
+
+__fleet_peer_findings: "{{ __fleet_peer_locks.results | dbfleet.upgrade.fleet('peer_findings', __fleet_product_states.results, __fleet_run.direction) }}"
 
 # Not a fact, which would override the target of a later run in the same playbook.
 __fleet_package_version: "{{ fleet_packages.new.version | default('') }}"
