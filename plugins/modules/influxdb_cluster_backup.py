@@ -79,6 +79,11 @@ shards:
   description: Number of their shards.
   returned: success
   type: int
+unconfirmed:
+  description: Ids of shards that have no points in the backup, and whose size the cluster does not report. They cause a warning.
+  type: list
+  elements: int
+  returned: success
 bytes:
   description: Size of all files.
   returned: success
@@ -107,11 +112,16 @@ import time
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
+
+try:
+    from typing import Any  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
 
 ARGUMENTS = arguments(
     dest={"type": "path", "required": True},
@@ -119,11 +129,18 @@ ARGUMENTS = arguments(
 )
 
 
+def back_up(module):
+    # type: (Any) -> Any
+    result = backup(module.params, local_meta_node(module.params), run_command, time.time, module.check_mode)
+    if result["unconfirmed"]:
+        module.warn("The backup has no points of these shards; check that they are empty: " + name_list(result["unconfirmed"]))
+    return result
+
+
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    meta = local_meta_node(module.params)
-    run(module, lambda: backup(module.params, meta, run_command, time.time, module.check_mode))
+    run(module, lambda: back_up(module))
 
 
 if __name__ == "__main__":

@@ -78,6 +78,7 @@ def _result(changed, dest, kept):
         "manifest": path_text(os.path.join(dest, os_path(found["manifest"]))) if kept else None,
         "databases": found.get("databases", []),
         "shards": found.get("shards", 0),
+        "unconfirmed": found.get("unconfirmed", []),
         "bytes": sum(file["bytes"] for file in found["files"].values()),
         "strategy": found.get("strategy"),
         "taken_at": found.get("taken_at"),
@@ -110,11 +111,16 @@ def _taken(dest, program, meta, written, now):
             "see the log of the meta node",
         )
     found = prove(dest)
-    left = {shard["id"] for shard in meta.shards()}
+    shards = meta.shards()
+    left = {shard["id"] for shard in shards}
     written = [shard for shard in written if shard["id"] in left]  # Others were dropped or expired meanwhile.
     missing = ["{id} ({database})".format(**shard) for shard in written if shard["id"] not in found["numbers"]]
     if missing:
         raise broken(dest, "it lacks the points of shards that the cluster has: {0}".format(name_list(missing)))
+    # Early versions of InfluxDB Enterprise report no sizes, so only the backup shows which shards have points.
+    unsized = [one for one in shards if one["database"] != INTERNAL and all(owner["size"] is None for owner in one["owners"])]
+    written += [shard for shard in unsized if shard["id"] in found["numbers"] and shard not in written]
+    found["unconfirmed"] = [shard["id"] for shard in unsized if shard["id"] not in found["numbers"]]
     places = [{key: shard[key] for key in ("database", "retention_policy", "start", "expires")} for shard in written]
     return dict(found, kind=KIND, written=places, strategy=" ".join(program.options), taken_at=now)
 

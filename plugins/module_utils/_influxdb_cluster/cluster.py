@@ -34,6 +34,7 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
     Elections and gossip make a healthy cluster look unhealthy for seconds, so such a state counts only after params["patience"].
     """
     end = clock() + params["patience"]
+    history = []  # type: List[Found]
     while True:
         try:
             client, leader, nodes = find_leader(params, connect)
@@ -44,7 +45,8 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
             members = client.members()
             _confirm_versions(members, nodes, data_nodes(params, members), params.get("data_nodes") or [])
             problems = _member_problems(nodes, leader, members)
-            if all(problem["id"] == "meta-unreached" for problem in problems) or clock() >= end:
+            history.append(_versions(members))
+            if (all(problem["id"] == "meta-unreached" for problem in problems) and _is_stable(history, leader)) or clock() >= end:
                 break
         sleep(PAUSE)
     found = {
@@ -57,6 +59,12 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
         found["shards"] = client.shards()
         problems += _shard_problems(found["shards"], sum(member["kind"] == "data" for member in found["members"]))
     return dict(found, problems=problems)
+
+
+def _is_stable(history, leader):
+    # type: (List[Found], Found) -> bool
+    """Meta nodes of InfluxDB Enterprise may not report their own version. Mixed versions then count only if three reads agree."""
+    return bool(leader.get("version")) or len(history[-1]) < 2 or history[-3:] == [history[-1]] * 3
 
 
 def _confirm_versions(members, meta_nodes, data_nodes, endpoints):

@@ -55,6 +55,7 @@ def test_a_backup_is_made_and_proved_once(dest):
         "manifest": os.path.join(dest, MANIFEST),
         "databases": ["app", "metrics"],
         "shards": 9,
+        "unconfirmed": [],
         "bytes": 6537,
         "strategy": "-strategy full",
         "taken_at": 1795243800,
@@ -223,3 +224,9 @@ def test_a_proved_backup_that_changed_is_not_replaced(dest):
     cut(".s4.tar.gz", 200)(dest)
     assert "it has changed since the backup was verified" in str(refusal(cluster, dest))
     assert len(cluster.ran) == 1
+
+
+def test_without_reported_sizes_absent_shards_are_named_and_the_others_recorded_for_the_restore(dest):
+    shards = [shard(one["id"], one["database"], one["retention_policy"], size=None) for one in WRITTEN]
+    assert make(Cluster(shards + [shard(99, "metrics", "keep", size=None)]), dest)["unconfirmed"] == [99]
+    assert len(backups.read_marker(dest, backups.KIND)["written"]) == len(WRITTEN)

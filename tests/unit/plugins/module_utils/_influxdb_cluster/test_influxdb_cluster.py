@@ -314,3 +314,10 @@ def test_a_shard_on_every_data_node_is_not_under_replicated(cluster):
     shard["owners"] = [dict(shard["owners"][0], id=node["id"], tcpAddr=node["address"]) for node in nodes]
     shard["replica-n"] = len(nodes) + 1
     assert ids(cluster.read()) == []
+
+
+def test_gossip_that_no_meta_node_confirms_is_read_again(cluster):
+    cluster.answers[LEADER]["/status"] = Response(RECORDED["leader"], version=None)
+    member = cluster.answers[LEADER]["/show-cluster"]["meta"][0]
+    current, member["version"] = member["version"], "1.8.10-c1.1.2"
+    assert list(cluster.read(patience=30, sleep=lambda _seconds: member.update(version=current))["versions"]) == [current]
