@@ -29,6 +29,10 @@ cluster-unchecked:
   severity: error
   meaning: The meta leader cannot be queried.
   action: Check the quorum, addresses and credentials.
+combined-host:
+  severity: error
+  meaning: A meta node and a data node on one host share an inventory entry, a state directory, or a deb or rpm package.
+  action: Write the two inventory entries that the finding shows. Install each node from its own package, or both from an archive.
 handoff-unchecked:
   severity: error
   meaning: The hinted handoff queues cannot be read.
@@ -77,6 +81,10 @@ metadata-since:
   severity: blocker
   meaning: A rollback to Enterprise 1.1 restores the metadata from before the upgrade.
   action: Export the newer data, then accept the finding.
+node-unlisted:
+  severity: [blocker, warning]
+  meaning: The inventory lists only one of a host's two nodes, so the other would keep its version. A warning with `-e fleet_instance`.
+  action: Write the two inventory entries that the finding shows, or run again for the other node.
 peers-differ:
   severity: error
   meaning: Raft and the metadata list different meta nodes.

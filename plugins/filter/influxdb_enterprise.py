@@ -58,6 +58,7 @@ FUNCTIONS = {
         "index_findings",
         "storage",
     ),
+    "_influxdb_enterprise.instances": ("instance_findings", "kind_of"),
     "_influxdb_enterprise.node": (
         "addresses",
         "config_path",
@@ -66,7 +67,6 @@ FUNCTIONS = {
         "folders",
         "in_cluster",
         "kept",
-        "kind_of",
         "left_by_new",
         "member_in",
         "nodes",

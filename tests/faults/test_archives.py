@@ -10,9 +10,11 @@ CPUs busy meanwhile.
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import tarfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -116,6 +118,20 @@ def test_oss_is_rehearsed_upgraded_rolled_back_and_cleaned_up(fleet, tmp_path):
     assert binaries(one, "influx1") == before
 
 
+def test_the_status_finds_a_custom_service(fleet, tmp_path):
+    one = fleet("--version", "none", "--nodes", "1")
+    unpack(one, "influx1", pack(tmp_path, "influxdb", "1.8.10"))
+    start(one, "influx1", "metrics", "influxd", DATA.format(auth=""))
+
+    def status(**variables):
+        return json.loads((succeeded(one.run(playbook="status", **variables)).reports / "status.json").read_text())[
+            "nodes"
+        ][0]
+
+    assert "influxdb_service" in status()["health_detail"]
+    assert status(influxdb_service="metrics")["version"] == "1.8.10"
+
+
 class Replicated(Influx):
     def query(self, statement, tolerate=None, **parameters):
         return super().query(statement.replace("REPLICATION 1", "REPLICATION 2"), tolerate, **parameters)
@@ -145,7 +161,7 @@ class Cluster(Fleet):
             meta.join(f"{host}:8091")
         for host in COMBINED:
             config = DATA.format(auth='meta-auth-enabled = true\nmeta-internal-shared-secret = "lab"')
-            start(self, host, "influxdb", "influxd", f'hostname = "{host}"\n{config}{HANDOFF}')
+            start(self, host, "influxdb-custom", "influxd", f'hostname = "{host}"\n{config}{HANDOFF}')
             meta.add_data(f"{host}:8088")
         wait_until("all members report a version", meta.is_whole, 120)
         self.model = production.load(Replicated(self.address("influx1-data"), ADMIN))
@@ -156,7 +172,12 @@ class Cluster(Fleet):
         group = yaml.safe_load(self.inventory.read_text())["influxdb"]
         nodes = [(host, "meta") for host in HOSTS] + [(host, "data") for host in COMBINED]
         group["hosts"] = {f"{host}-{kind}": {**group["hosts"][host], "fleet_instance": kind} for host, kind in nodes}
-        group["vars"].update(fleet_cluster="east", fleet_state_dir="/var/lib/dbfleet-{{ fleet_instance }}")
+        for host in COMBINED:  # no two hosts have the same state directory
+            group["hosts"][f"{host}-meta"].update(fleet_state_dir=f"/var/lib/{host}-meta")
+            group["hosts"][f"{host}-data"].update(
+                fleet_state_dir=f"/var/lib/{host}-data", influxdb_enterprise_service="influxdb-custom"
+            )
+        group["vars"].update(fleet_cluster="east")
         self.inventory.write_text(yaml.safe_dump({self.playbook: group}))
 
     def reset(self):
@@ -208,6 +229,20 @@ def roll_back(cluster):
     assert [cluster.sh(host, "diff -r /opt/old /opt/db/usr/bin") for host in HOSTS] == [""] * 3
 
 
+def test_a_partial_inventory_is_refused_with_the_entries_to_write(cluster, tmp_path):
+    cluster.reset()
+    group = yaml.safe_load(cluster.inventory.read_text())[cluster.playbook]
+    group["hosts"] = {host: group["hosts"][f"{host}-meta"] for host in HOSTS}
+    del group["hosts"]["influx1"]["fleet_instance"], group["hosts"]["influx1"]["fleet_state_dir"]
+    single = replace(cluster, inventory=tmp_path / "single.yml", folder=tmp_path)
+    single.inventory.write_text(yaml.safe_dump({cluster.playbook: group}))
+    run = single.run()
+    assert run.code != 0 and cluster.versions() == [OLD] * 5
+    assert "combined-host" in run.report["verdict"] and "node-unlisted" in run.report["verdict"]
+    entry = f"influx1-data: {{ansible_host: {single.address('influx1')}, fleet_instance: data, fleet_state_dir: /var/lib/dbfleet-data}}"
+    assert entry in " ".join(run.text.split())
+
+
 def test_partial_runs_keep_the_order_and_end_verified(cluster):
     cluster.reset()
     assert "member-order" in cluster.run("--limit", "influx1-data").report["verdict"]
@@ -216,4 +251,4 @@ def test_partial_runs_keep_the_order_and_end_verified(cluster):
     assert cluster.versions() == [NEW] * 4 + [OLD]
     assert cluster.change().statuses()["influx2-data"] == "done"
     cluster.verify(NEW)
-    succeeded(cluster.run(playbook="cleanup"))
+    succeeded(cluster.run("--limit", "*-data", playbook="cleanup"))

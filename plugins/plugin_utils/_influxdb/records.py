@@ -43,7 +43,12 @@ class EnterpriseNode(Server, total=False):
     """The fact influxdb_enterprise_node, which _influxdb_enterprise/node.py builds."""
 
     kind: str  # meta or data
-    combined: bool  # the host runs both kinds
+    instance: str  # fleet_instance
+    state_dir: str
+    combined: bool  # the host has both kinds of node
+    runs_both: bool  # both binaries run, although influxd may be an unrelated server
+    shares_package: bool  # with the host's other node
+    sibling: Facts  # the member of the other kind on this host, or {}
     installed: str  # the full package version
     address: dict[str, Any]  # host and port of the HTTP API
     out: list[Any]  # the load balancers in which an earlier run drained the node

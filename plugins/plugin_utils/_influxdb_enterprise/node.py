@@ -10,7 +10,6 @@ import glob
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster, number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import arguments as influxdb_arguments
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import node as influxdb
@@ -29,6 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK,
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 META, DATA = "meta", "data"
+OTHER = {META: DATA, DATA: META}
 
 SWAP_ID = swap_id("influxdb_enterprise", "influxdb_enterprise_1_2", "influxdb_enterprise_1_3", "influxdb_cluster")
 """How a change of a node is named: PATH-FROM-TO."""
@@ -47,54 +47,6 @@ HANDOFF_SINCE = (1, 3)
 
 RANKS = 1000
 """The range of fleet_rank within each group: meta followers, the leader, data nodes."""
-
-
-def kind_of(seen: Facts, instance: str = "", state_dir: str = "") -> EnterpriseNode:
-    """Select the meta or the data node from the result of node_info, and add the keys kind and combined.
-
-    A custom package may hold both binaries, so an existing service and a running process decide. On a combined host, which has
-    both nodes, instance (fleet_instance) selects one.
-    """
-    both: list[Any] = [{**seen["node"], "kind": META}, {**seen["node"], **seen["others"][0], "kind": DATA}]
-    if instance not in ("", META, DATA):
-        raise FleetError(f"fleet_instance is {instance!r}", "meta or data")
-    found = [one for one in both if one["package"]["installed"]]
-    for sign in (_has_service,) if instance else (_has_service, _serves):
-        found = [one for one in found if sign(one)] or found
-    selected: list[EnterpriseNode] = [one for one in found if instance in ("", one["kind"])]
-    if not selected:
-        packages = " or ".join(dict.fromkeys(one["package"]["name"] for one in both if instance in ("", one["kind"])))
-        raise FleetError(
-            f"No {instance or 'meta or data'} node is installed, from {packages} or from an archive",
-            remedy="leave the host out of the run, or set influxdb_enterprise_package or influxdb_enterprise_service",
-        )
-    # influxdb_enterprise_service names one service for both, so the other node may show only as a process.
-    combined = len(found) > 1 or (bool(instance) and all(one["processes"] for one in both))
-    if combined:
-        _require_separation(found, instance, state_dir)
-    return {**selected[0], "combined": combined}
-
-
-def _require_separation(found: Sequence[EnterpriseNode], instance: str, state_dir: str) -> None:
-    if not instance or not state_dir.rstrip("/").endswith(instance):
-        raise FleetError(
-            "The host runs a meta node and a data node, which are upgraded separately",
-            "fleet_instance set to meta or data, and a fleet_state_dir that ends in that word",
-            'see "Hosts with both nodes" in docs/influxdb_enterprise.md',
-        )
-    names = [one["package"]["name"] for one in found if one["package"]["manager"] != "archive" and _serves(one)]
-    if len(set(names)) < len(names):
-        raise FleetError(
-            f"Both nodes belong to the package {names[0]}", "one package for each node, or an archive install"
-        )
-
-
-def _has_service(look: EnterpriseNode) -> bool:
-    return bool(look["service"]["exists"])
-
-
-def _serves(look: EnterpriseNode) -> bool:
-    return any(process["service"] for process in look["processes"])
 
 
 def config_path(look: EnterpriseNode) -> str:
@@ -192,9 +144,12 @@ def in_cluster(node: EnterpriseNode, cluster: Facts, names: Sequence[str]) -> En
     """
     named: EnterpriseNode = {**node, "names": [name.lower() for name in (node["machine"]["hostname"], *names)]}
     member = member_in(cluster, named)
+    sibling = member_in(cluster, {**named, "kind": OTHER[node["kind"]]}) if node.get("runs_both") else {}
     return {
         **named,
         "member": member,
+        "sibling": sibling,
+        "combined": bool(node.get("combined") or sibling),
         "problems": [one["message"] for one in cluster.get("problems", [{"message": cluster.get("msg", "")}])],
         "leads": bool(member) and member["tcp_address"] == cluster["leader"],
         "members": _names(cluster),

@@ -6,15 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.instances import entry_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
-Facts = Mapping[str, Any]
 
 
 class Status(TypedDict):
@@ -38,6 +37,8 @@ class Status(TypedDict):
 def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
     summary, kept, role = facts["fleet_node"], facts["fleet_kept"], facts["fleet_role"]
+    if summary and role == "influxdb_enterprise" and (error := entry_error(facts[f"{role}_node"], facts)):
+        summary, failure = {}, {"msg": f"{error['message']}. What to do: {error['remedy']}"}
     product, version = summary.get("product", ""), summary.get("version") or ""
     node = facts[f"{role}_node"] if summary else {}
     health, health_detail = _health(role, node) if summary else _undetected(state, failure)

@@ -4,7 +4,7 @@
   vars:
     influxdb_enterprise_step: compare_and_mark
     influxdb_enterprise_step_host: "{{ influxdb_enterprise_baseline.host }}"
-    influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ influxdb_enterprise_baseline.id }}"
+    influxdb_backup_dir: "{{ hostvars[influxdb_enterprise_baseline.host].influxdb_enterprise_node.state_dir }}/backup/{{ influxdb_enterprise_baseline.id }}"
 
 - name: Record the comparison for that data node
   ansible.builtin.set_fact:

@@ -12,6 +12,15 @@
           __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, influxdb_enterprise_offer)
           + influxdb_enterprise_peer_findings }}"
 
+- name: Check the inventory entries of a host with both nodes
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ fleet_findings + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('instance_findings',
+      influxdb_enterprise_inventory, hostvars, fleet_target_version, hostvars['localhost'].fleet_run.direction, fleet_instance)) }}"
+  when: influxdb_enterprise_node.combined
+  vars:
+    # Hides the inventory's value, but not an extra variable.
+    fleet_instance: ""
+
 - name: Check the indexes of a data node
   ansible.builtin.include_tasks: indexes.yml
   when: influxdb_enterprise_node.kind == 'data'

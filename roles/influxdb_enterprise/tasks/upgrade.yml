@@ -16,8 +16,6 @@
 
 - name: Wait for the node to rejoin the cluster
   ansible.builtin.include_tasks: wait_for_rejoin.yml
-  vars:
-    influxdb_enterprise_wanted: "{{ fleet_plan_node.to }}"
 
 - name: Record the downtime
   ansible.builtin.set_fact:

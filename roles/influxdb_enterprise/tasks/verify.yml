@@ -2,24 +2,10 @@
 - name: Query the cluster
   ansible.builtin.import_tasks: query_cluster.yml
 
-- name: Require a healthy cluster with this node on the target version
-  ansible.builtin.fail:
-    msg: "{{ __influxdb_enterprise_problem }}"
-  when:
-    # Other nodes may need recovery first.
-    - hostvars['localhost'].fleet_run.direction != 'recover'
-    - __influxdb_enterprise_problem | length > 0
-  vars:
-    __influxdb_enterprise_problem: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('not_settled', influxdb_enterprise_node,
-      fleet_plan_node.to) }}"
-
-- name: Undo the drain of an interrupted run
+# One response may show an outdated version. During recovery, other nodes may still be down.
+- name: Wait for a node that is drained or not reported as healthy
   ansible.builtin.include_tasks: wait_for_rejoin.yml
-  vars:
-    influxdb_enterprise_wanted: "{{ fleet_plan_node.to }}"
-  when:
-    - fleet_plan_node.state == 'nothing'
-    - influxdb_enterprise_node.out | length > 0
+  when: influxdb_enterprise_node.out | length > 0 or (hostvars['localhost'].fleet_run.direction != 'recover' and __influxdb_enterprise_problem | length > 0)
 
 - name: Record the verdict of an unverified earlier change
   ansible.builtin.include_role:

@@ -8,9 +8,6 @@
   ansible.builtin.fail:
     msg: "{{ __influxdb_enterprise_problem }}"
   when: __influxdb_enterprise_problem | length > 0
-  vars:
-    __influxdb_enterprise_problem: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('not_settled', influxdb_enterprise_node,
-      influxdb_enterprise_wanted) }}"
 
 - name: Wait for hinted handoff
   when: influxdb_enterprise_node.kind == 'data'

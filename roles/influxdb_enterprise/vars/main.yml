@@ -42,6 +42,11 @@ influxdb_enterprise_candidates: "{{ influxdb_enterprise_inventory
 influxdb_enterprise_peer_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('peer_findings', __influxdb_enterprise_cluster,
   influxdb_enterprise_peers, fleet_target_version, hostvars['localhost'].fleet_run.direction, influxdb_enterprise_backup) }}"
 
+# Why the last query does not show a healthy cluster with this node on the wanted version; empty if it does.
+__influxdb_enterprise_problem: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('not_settled', influxdb_enterprise_node,
+  influxdb_enterprise_wanted) }}"
+influxdb_enterprise_wanted: "{{ fleet_plan_node.to }}"
+
 # Some rollbacks change all nodes at once.
 influxdb_enterprise_at_once: "{{ hostvars['localhost'].fleet_planning.plan | dbfleet.upgrade.fleet('turn', inventory_hostname) | length > 1 }}"
 influxdb_enterprise_rewritten: "{{ influxdb_enterprise_node

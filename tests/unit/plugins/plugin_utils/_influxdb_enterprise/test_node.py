@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import indexes, node
 
 KINDS = {"meta": ("influxdb-meta", "influxd-meta"), "data": ("influxdb-data", "influxd")}
@@ -63,33 +62,6 @@ def known(kind: str, config: str = "", **changes: Any) -> dict[str, Any]:
     """Return a node as the role knows it once its configuration was read."""
     found = {**look(kind, **changes), "kind": kind}
     return node.configured(found, {"content": base64.b64encode(config.encode())}, "/etc/it.conf", "10.0.0.9", {})
-
-
-@pytest.mark.parametrize(
-    ("both", "kind"),
-    [
-        (seen(look("meta"), absent("data")), "meta"),
-        (seen(absent("meta"), look("data", serves=False)), "data"),
-        # One package with the programs of both, as somebody may have made it.
-        (seen(look("meta", service=False, serves=False), look("data")), "data"),
-        (seen(look("meta"), look("data", serves=False)), "meta"),
-    ],
-)
-def test_a_host_is_of_one_kind(both: dict[str, Any], kind: str) -> None:
-    found = node.kind_of(both)
-    assert (found["kind"], found["package"]["name"], found["state"]) == (kind, f"influxdb-{kind}", STATE)
-
-
-@pytest.mark.parametrize(
-    ("both", "words"),
-    [
-        (seen(look("meta"), look("data")), "a meta node and a data node"),
-        (seen(absent("meta"), absent("data")), "influxdb_enterprise_package"),
-    ],
-)
-def test_a_host_of_both_kinds_or_none_is_refused(both: dict[str, Any], words: str) -> None:
-    with pytest.raises(FleetError, match=words):
-        node.kind_of(both)
 
 
 def test_the_second_number_names_the_release() -> None:
@@ -279,18 +251,3 @@ def test_data_nodes_are_queried_at_their_inventory_address() -> None:
 
 def test_an_enterprise_meta_node_is_probed_at_a_documented_page() -> None:
     assert node.ready({**known("meta"), "installed": "1.1.5-c1.1.5"}, "1.2.5", 9)["url"].endswith(":8091/status")
-
-
-@pytest.mark.parametrize("kind", ["meta", "data"])
-def test_each_node_of_a_combined_host_needs_its_own_state_directory(kind: str) -> None:
-    both = seen(look("meta"), look("data"))
-    found = node.kind_of(both, kind, f"/var/lib/dbfleet-{kind}")
-    assert (found["kind"], found["combined"]) == (kind, True)
-    with pytest.raises(FleetError, match="fleet_state_dir"):
-        node.kind_of(both, kind, "/var/lib/dbfleet")
-
-
-def test_two_nodes_cannot_share_a_package() -> None:
-    both = seen(look("meta"), {**look("data"), "package": look("meta")["package"]})
-    with pytest.raises(FleetError, match="Both nodes"):
-        node.kind_of(both, "data", "/state/data")
