@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can, and then shows how far it is."""
+"""Runs the module in the task's process if possible, and shows its progress."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ options:
     type: bool
     default: false
   username:
-    description: A user of the cluster. Needed only where the meta nodes want one (C(auth-enabled) of C([meta])).
+    description: A user of the cluster. Required if the meta nodes use authentication (C(auth-enabled) of C([meta])).
     type: str
   password:
     description: Password of O(username). It is sent in a header.
@@ -40,10 +40,10 @@ options:
   shared_secret:
     description:
       - The C(internal-shared-secret) of the meta nodes, in place of O(password). It is never sent.
-      - It signs a token for O(username) that is valid for a minute, so that the clocks have to agree.
+      - It signs a token for O(username) that is valid for a minute, so the clocks must be synchronized.
     type: str
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of a response. A request is made once and not tried again.
+    description: Seconds to wait for a connection, and for the next byte of a response. Requests are not retried.
     type: int
     default: 30
 """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role influxdb_enterprise to its own functions."""
+"""Exposes the functions of the role influxdb_enterprise as a filter."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ DOCUMENTATION = r"""
 name: influxdb_enterprise
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of a node of InfluxDB Enterprise or InfluxDB Cluster
+short_description: Call a helper function of the influxdb_enterprise role
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise) to what the modules saw of a node and its cluster.
+  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_enterprise#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The way from the role influxdb_rebalance to its own functions."""
+"""Exposes the functions of the role influxdb_rebalance as a filter."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ DOCUMENTATION = r"""
 name: influxdb_rebalance
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Shape what is known of an InfluxDB cluster whose shards are spread over its data nodes
+short_description: Call a helper function of the influxdb_rebalance role
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise/rebalancing.py) to what the modules saw of the cluster.
+  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise/rebalancing.py) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_rebalance#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:

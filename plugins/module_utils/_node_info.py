@@ -42,7 +42,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 SECRET_SETTING = re.compile(
     r"""((?:password|secret|token|license-key)[\w.-]*["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""", re.IGNORECASE
 )
-"""In TOML and JSON; what is not in quotes is a number or a yes or no."""
+"""Matches secrets in TOML and JSON. Unquoted values are numbers or booleans."""
 UNMASKABLE = ("\0", '"""', "'''")
 """In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
 
@@ -80,7 +80,7 @@ def describe(options, run, now, root=""):
 
 def _product(names, options, init, run, root):
     # type: (Dict[str, Any], Dict[str, Any], str, Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return what is there of one product. names: package, program, service."""
+    """Return the package, service, processes and environment of one product. names: package, program, service."""
     processes = procfs.find(names["program"], root + "/proc")
     found = service(names["service"], init, processes, run, root)
     for process in processes:
@@ -100,14 +100,14 @@ def _product(names, options, init, run, root):
 
 def file(path, is_note=False):
     # type: (str, bool) -> Dict[str, str]
-    """Return a file as slurp does, with content or msg, and without secrets. is_note: one of this collection's own, as it is."""
+    """Return a file as slurp does, with content or msg, and without secrets. is_note: a state file, which is not masked."""
     try:
         text = (_limits.DOCUMENT if is_note else _limits.CONFIGURATION).read(path).decode("latin-1")  # keeps every byte
     except (IOError, OSError) as error:
         return {"msg": "{0}: {1}".format(path, error.strerror)}
     if not is_note:
         if any(mark in text for mark in UNMASKABLE):
-            return {"msg": "{0} may hold secrets that cannot be told from the rest".format(path)}
+            return {"msg": "{0} may hold secrets that cannot be masked".format(path)}
         text = procfs.mask_logins(SECRET_SETTING.sub(r'\1"{0}"'.format(procfs.MASK), text))
     return {"content": base64.b64encode(text.encode("latin-1")).decode("ascii")}
 

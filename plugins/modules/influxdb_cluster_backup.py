@@ -14,7 +14,7 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd-ctl backup) on a meta node, for a full backup of the whole cluster, and then opens everything that it wrote.
+  - Runs C(influxd-ctl backup) on a meta node, for a full backup of the whole cluster, and then reads it back.
   - A backup is verified when its manifest can be read, every archive is intact to its last byte, and every shard that has points in the
     cluster has files in it. A file F(verified.json) with the digests of all files is then written, last of all.
   - An intact verified backup is left unchanged. An interrupted one, marked by the file F(unfinished), is replaced. A modified backup or
@@ -25,12 +25,12 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Predicts whether a backup would be made, and refuses what would be refused. Writes nothing.
+    description: Runs the checks and reports whether a backup would be taken.
 options:
   dest:
     description:
-      - Directory of this backup alone. It is made with the permissions 0700 where it does not exist.
-      - Names of users and hashes of their passwords are in the backup.
+      - A dedicated directory for this backup. It is created with mode 0700 if needed.
+      - The backup contains user names and password hashes.
     type: path
     required: true
   verify_only:
@@ -54,7 +54,7 @@ EXAMPLES = r"""
   run_once: true
   register: influxdb_backup
 
-- name: See whether a backup that was made manually is intact
+- name: Verify a manual backup
   dbfleet.upgrade.influxdb_cluster_backup:
     dest: /srv/backup/2025
     verify_only: true
@@ -101,7 +101,7 @@ taken_at:
   type: int
 reason:
   description:
-    - V(credentials) means that the meta nodes ask for a password, V(no-leader) that they have no leader.
+    - V(credentials) means that the meta nodes require authentication, V(no-leader) that they have no leader.
     - V(no-command) means that this C(influxd-ctl) makes no backups, V(disk) that O(dest) has no disk space for the data.
     - V(tls), V(unreachable) and V(server) are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure, unless it is about the files of the backup

@@ -29,16 +29,16 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
 options:
   shards:
-    description: Whether to read the shards. The leader queries every data node for its copies then.
+    description: Whether to read the shards. This makes the leader query every data node.
     type: bool
     default: true
   patience:
     description:
       - Seconds to retry while there is no leader, the meta nodes disagree, or a member reports no version.
-      - Meta nodes of InfluxDB Cluster forget the version of a member for some seconds now and then, though it is up.
+      - InfluxDB Cluster occasionally omits the version of a healthy member for a few seconds.
     type: int
     default: 30
 """
@@ -53,7 +53,7 @@ EXAMPLES = r"""
   delegate_to: localhost
   register: influxdb_cluster
 
-- name: Stop where something is wrong
+- name: Require a healthy cluster
   ansible.builtin.assert:
     that: influxdb_cluster.problems | length == 0
     fail_msg: "{{ influxdb_cluster.problems | map(attribute='message') | join('\n') }}"
@@ -73,7 +73,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 meta_nodes:
-  description: What each meta node says, in the order of O(meta_nodes).
+  description: The status of each meta node, in the order of O(meta_nodes).
   returned: always, once one was asked
   type: list
   elements: dict
@@ -88,26 +88,26 @@ meta_nodes:
       description: Whether it responded. The Raft fields and the version are present only then.
       type: bool
     error:
-      description: Why it did not, null if it did.
+      description: The error message, or null.
       type: str
     reason:
-      description: The same in a word (V(credentials), V(tls), V(unreachable) or V(server)), null if it did.
+      description: The kind of error (V(credentials), V(tls), V(unreachable) or V(server)), or null.
       type: str
     raft_address:
-      description: Its own address for Raft.
+      description: The node's Raft address.
       type: str
     leader:
-      description: That of the leader it knows, null without one.
+      description: The Raft address of its leader, or null.
       type: str
     version:
       description: The version in its response headers, or null.
       type: str
     peers:
-      description: Those of all meta nodes that take part in Raft, sorted.
+      description: The sorted addresses of its Raft peers.
       type: list
       elements: str
 leader:
-  description: The address for Raft of the leader.
+  description: The leader's Raft address.
   returned: success
   type: str
   sample: meta1.example.com:8089
@@ -118,13 +118,13 @@ members:
   elements: dict
   contains:
     id:
-      description: Its number. A data node that was removed and added again has a new one.
+      description: Its id. A data node that was removed and added again has a new one.
       type: int
     kind:
       description: V(meta) or V(data).
       type: str
     address:
-      description: What C(influxd-ctl) calls it.
+      description: Its address in C(influxd-ctl show).
       type: str
       sample: data1.example.com:8088
     http_address:
@@ -132,7 +132,7 @@ members:
       type: str
       sample: data1.example.com:8086
     https:
-      description: Whether it says that its HTTP API uses HTTPS. One that is down says nothing.
+      description: Whether its API uses HTTPS. False while the member is down.
       type: bool
     tcp_address:
       description: The address at which other members reach it.
@@ -155,7 +155,7 @@ shards:
   elements: dict
   contains:
     id:
-      description: Its number.
+      description: Its id.
       type: int
     database:
       description: Its database.
@@ -167,27 +167,27 @@ shards:
       description: The replication factor of the retention policy.
       type: int
     group:
-      description: The number of its shard group.
+      description: The id of its shard group.
       type: int
     start:
       description: The earliest time of its points.
       type: str
     end:
-      description: The time before which its points lie. C(truncate-shards) does not change it.
+      description: The exclusive end of its time range. C(truncate-shards) does not change it.
       type: str
     expires:
       description: When it is removed, null if its retention policy keeps points for ever.
       type: str
     truncated:
-      description: From when on points go to another shard group, null if the shard was not truncated.
+      description: The truncation time, or null. Later points go to another shard group.
       type: str
     owners:
-      description: The data nodes that have a copy.
+      description: The data nodes that own a replica.
       type: list
       elements: dict
       contains:
         id:
-          description: The data node's number.
+          description: The data node's id.
           type: int
         address:
           description: The data node's address.
@@ -196,16 +196,16 @@ shards:
           description: V(hot) while it is written or was not compacted yet, else V(cold); null if the data node does not report.
           type: str
         modified:
-          description: When the copy was written last, null if the data node does not report.
+          description: Time of the replica's last write, null if the data node does not report.
           type: str
         size:
-          description: Bytes of the copy. Those of two copies may differ while they are hot.
+          description: Size in bytes. Hot replicas may differ in size.
           type: int
         error:
           description: Why the replica cannot be read. A shard that was never written is C(not found).
           type: str
 problems:
-  description: What is wrong, empty if nothing is.
+  description: Health problems. Empty for a healthy cluster.
   returned: success
   type: list
   elements: dict
@@ -213,22 +213,22 @@ problems:
     id:
       description:
         - V(meta-unreached), a meta node that cannot be queried.
-        - V(meta-disagrees), a meta node that knows another leader, or other meta nodes, than the leader does.
-        - V(peers-differ), meta nodes that take part in Raft and are no members, or the other way round.
+        - V(meta-disagrees), a meta node that disagrees with the leader about the leader or the peers.
+        - V(peers-differ), Raft peers that are not members, or the reverse.
         - V(member-silent), members without a version, see RV(members[].version).
         - V(shard-copies-missing), under-replicated shards.
         - V(shard-copy-single), shards with one replica, except in C(_internal).
         - V(shard-unowned), shards that belong to no data node, as those that C(influxd restore) of InfluxDB OSS makes in a cluster.
       type: str
     message:
-      description: The same as sentences, with what to do.
+      description: The problem and its remedy.
       type: str
     members:
-      description: The addresses of the members it is about.
+      description: The addresses of the affected members.
       type: list
       elements: str
     databases:
-      description: The databases it is about.
+      description: The affected databases.
       type: list
       elements: str
 reason:

@@ -29,7 +29,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says whether the member would be added or removed, and refuses what would be refused.
+    description: Runs the checks and reports whether the member would be added or removed.
 options:
   kind:
     description: V(meta) or V(data).
@@ -38,7 +38,7 @@ options:
     required: true
   address:
     description:
-      - What C(influxd-ctl) calls the member, the host name that all other members know and a port. That is C(http-bind-address) of a meta
+      - The member's C(host:port), which all other members must be able to reach. Use C(http-bind-address) of a meta
         node (8091), and C(bind-address) of a data node (8088).
     type: str
     required: true
@@ -101,7 +101,8 @@ member:
   sample: {address: "data3:8088", http_address: "data3:8086", id: 6, kind: data, tcp_address: "data3:8088", version: null}
 reason:
   description:
-    - V(last-copy) means that the data node has the only copy of a shard, V(member-silent) that the member is down and O(force) was not set.
+    - V(last-copy) means that the data node has the only replica of a shard.
+    - V(member-silent) means that the member is down and O(force) was not set.
     - V(node-not-empty) means that the joining data node has shards, V(node-unchecked) that it could not be inspected.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - V(handoff-waiting) means that the node still has writes for other nodes.

@@ -16,7 +16,7 @@ author:
 description:
   - Copies shards until each has its replication factor. Shards with the fewest replicas go first, to the emptiest data node.
   - With O(remove), also moves shards from full data nodes to empty ones and removes surplus replicas.
-  - Closes the current shards first where that is needed, as C(influxd-ctl truncate-shards) does, so that new points go to all data nodes.
+  - Truncates the current shards first if needed, as C(influxd-ctl truncate-shards) does, so that new points go to all data nodes.
   - A shard can be copied once it is cold. That is, it is closed for new points, nothing was written to it for a while, and its data nodes
     have compacted it, which they do within 4 hours (C(compact-full-write-cold-duration)). Until then it is in RV(left). Run again later, or
     set O(wait).
@@ -39,7 +39,7 @@ options:
     default: false
   truncate:
     description:
-      - Close the current shards where later ones would have more copies, or where a data node has no shard yet.
+      - Truncate the current shards if new ones would have more replicas, or if a data node has no shard yet.
       - Future-dated points block the truncation. Set this to V(false) then, or see O(accept).
     type: bool
     default: true
@@ -49,8 +49,8 @@ options:
     default: 60
   room:
     description:
-      - How many bytes may be filled on each data node, by its address as C(influxd-ctl) calls it.
-      - Without it, a data node may get more than its disk holds, for no server reports its free space.
+      - Usable disk space of each data node in bytes, by cluster address.
+      - Without it, a disk may fill up, because the servers do not report free space.
     type: dict
   copies:
     description: How many shards are copied at a time.
@@ -95,7 +95,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 truncated:
-  description: The numbers of the shards that were closed for new points.
+  description: Ids of the truncated shards.
   returned: success
   type: list
   elements: int
@@ -107,10 +107,10 @@ plan:
   contains:
     action:
       description:
-        - V(copy), from C(source) to C(destination). V(move), the same, and then the copy on C(source) is removed. V(remove), only that.
+        - V(copy) copies from C(source) to C(destination), V(remove) removes the replica on C(source), and V(move) does both.
       type: str
     shard:
-      description: The number of the shard.
+      description: The shard id.
       type: int
     database:
       description: Its database.
@@ -125,10 +125,10 @@ plan:
       description: Its size.
       type: int
     source:
-      description: Address of a data node.
+      description: Address of the source data node.
       type: str
     destination:
-      description: Address of another one, or null.
+      description: Address of the destination data node, or null.
       type: str
 left:
   description: The steps that wait for a shard to become cold.
@@ -136,17 +136,17 @@ left:
   type: list
   elements: dict
 without_room:
-  description: The numbers of the shards that lack copies, and for which no data node has disk space.
+  description: Ids of under-replicated shards for which no data node has disk space.
   returned: success
   type: list
   elements: int
 unread:
-  description: The numbers of the shards whose data nodes do not show a single shard. These are new, or went down a moment ago.
+  description: Ids of shards whose owners report no shards at all, because they are new or have just gone down.
   returned: success
   type: list
   elements: int
 data_nodes:
-  description: How many bytes of shards each data node has, with what is left to be done.
+  description: Bytes on each data node after the remaining steps.
   returned: success
   type: dict
   sample: {"data1.example.com:8088": 41000000000, "data2.example.com:8088": 40000000000}

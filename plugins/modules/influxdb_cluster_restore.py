@@ -16,7 +16,7 @@ author:
 description:
   - Runs C(influxd-ctl restore) on a meta node with a backup that M(dbfleet.upgrade.influxdb_cluster_backup) made, and then queries the
     meta node whether every shard is there again, with points on each of its data nodes. Shards that have expired since do not count.
-  - Nothing is changed where a file of the backup has changed since it was verified, the cluster has a database other than C(_internal),
+  - The restore is refused if a file of the backup has changed since it was verified, the cluster has a database other than C(_internal),
     or a member of it is down.
   - F(restored.json) beside the backup records the target cluster. If that cluster still has the shards, nothing is done.
 extends_documentation_fragment:
@@ -25,7 +25,7 @@ attributes:
   check_mode:
     support: full
     description: >-
-      Predicts whether the backup would be restored, and refuses what would be refused. Meta nodes do not show a database without shards;
+      Runs the checks and reports whether the backup would be restored. Meta nodes do not show a database without shards;
       C(influxd-ctl) itself refuses to restore one of the same name.
 options:
   backup:
@@ -33,8 +33,8 @@ options:
     type: path
     required: true
 notes:
-  - Switch anti-entropy off on all data nodes before (C(enabled) of C([anti-entropy])), and let no client write until the restore has ended.
-    A client that makes its database meanwhile keeps it from being restored.
+  - First disable anti-entropy on all data nodes (C(enabled) of C([anti-entropy])), and stop all writes until the restore has ended.
+    A database that a client creates meanwhile cannot be restored.
   - The cluster's C(_internal) is replaced. Subscriptions are not restored.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_backup

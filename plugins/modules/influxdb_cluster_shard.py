@@ -28,26 +28,26 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says whether a copy would be made or removed, and refuses what would be refused.
+    description: Runs the checks and reports whether a replica would be created or removed.
 options:
   shard:
-    description: The number of the shard, see M(dbfleet.upgrade.influxdb_cluster_info).
+    description: The shard id, see M(dbfleet.upgrade.influxdb_cluster_info).
     type: int
     required: true
   address:
-    description: The data node, as C(influxd-ctl) calls it.
+    description: The data node's address in C(influxd-ctl show).
     type: str
     required: true
   state:
     description:
       - V(present) copies the shard to the data node, if it does not have it. It has to be cold. That is, nothing was written to it for some
         minutes (C(cache-snapshot-write-cold-duration)), and its files are compacted. This also restores a replica that its owner has lost.
-      - V(absent) removes the data node's copy, if it has one.
+      - V(absent) removes the data node's replica, if it has one.
     type: str
     choices: [present, absent]
     default: present
   source:
-    description: The data node to copy from. Without it, the one with the largest copy.
+    description: The data node to copy from. Defaults to the one with the largest replica.
     type: str
   accept:
     description:
@@ -58,14 +58,14 @@ options:
     choices: [replica-differs, verification-partial]
     default: []
 notes:
-  - The answer comes when the copy is made. Set O(timeout) to more seconds than the largest shard needs.
+  - The request returns when the copy has finished, so set O(timeout) high enough for the largest shard.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info
   - module: dbfleet.upgrade.influxdb_cluster_truncate
 """
 
 EXAMPLES = r"""
-- name: Give a new data node its copy of a shard
+- name: Copy a shard to a new data node
   dbfleet.upgrade.influxdb_cluster_shard:
     meta_nodes:
       - host: meta1.example.com

@@ -14,10 +14,10 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Does what C(influxd-ctl truncate-shards) does. From then on, new points go to new shards, which all
-    data nodes take part in, and the closed ones become cold and can be copied.
-  - A shard that is closed already stays as it is, so that a second run changes nothing until new shards were made.
-  - Points with times before the truncation go to the closed shards still.
+  - Does what C(influxd-ctl truncate-shards) does. From then on, new points go to new shards on all
+    data nodes, and the truncated ones become cold and can be copied.
+  - A second run changes nothing until new shards have been created.
+  - Points with times before the truncation still go to the truncated shards.
   - Points dated after the truncation block it. Rewriting one of them would store a second value for the same time.
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
@@ -29,7 +29,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Says which shards would be closed.
+    description: Reports which shards would be truncated.
 options:
   delay:
     description: Seconds until the truncation. It should exceed the clients' write latency.
@@ -42,14 +42,14 @@ options:
     choices: [future-points]
     default: []
 notes:
-  - Not while meta nodes have different releases. They would not agree on where the new shards begin.
+  - Do not truncate while meta nodes run different versions. They would not agree on where the new shards begin.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info
   - module: dbfleet.upgrade.influxdb_cluster_shard
 """
 
 EXAMPLES = r"""
-- name: Have new points go to all data nodes, the new ones too
+- name: Spread new points over all data nodes
   dbfleet.upgrade.influxdb_cluster_truncate:
     meta_nodes:
       - host: meta1.example.com
@@ -60,7 +60,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 shards:
-  description: The numbers of the shards that were closed.
+  description: Ids of the truncated shards.
   returned: success
   type: list
   elements: int

@@ -27,7 +27,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Reads only, so that check mode makes no difference.
+    description: Changes nothing.
 options:
   data_nodes:
     description:
@@ -46,7 +46,7 @@ options:
         type: int
   node_id:
     description:
-      - The number of the data node that the writes are for, as RV(dbfleet.upgrade.influxdb_cluster_info#module:members[].id) has it.
+      - The id of the destination data node, see RV(dbfleet.upgrade.influxdb_cluster_info#module:members[].id).
         Without it, all queues count.
       - Points queued between polls count for any destination.
     type: int
@@ -65,7 +65,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Wait until the data node that was down has all that was written meanwhile
+- name: Wait until a restarted data node has received its queued writes
   dbfleet.upgrade.influxdb_hinted_handoff_info:
     data_nodes:
       - host: data1.example.com
@@ -87,7 +87,7 @@ drained:
   returned: success
   type: bool
 bytes:
-  description: Bytes in all queues that count.
+  description: Bytes in the selected queues.
   returned: success
   type: int
   sample: 18620

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters of InfluxDB that are upgraded while clients write, and broken on purpose: they stand still, and serve."""
+"""Faults during the rolling upgrade of an InfluxDB cluster, while clients write."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "1.8.10-c1.1.2", "1.8.11-c1.2.0"
 METAS, DATA = ("meta1", "meta2", "meta3"), ("data1", "data2")
-OF_ITS_KIND = "{{ influxdb_enterprise_package }}_1.2.0_amd64.deb"
+PACKAGE = "{{ influxdb_enterprise_package }}_1.2.0_amd64.deb"
 """The lab's inventory says which package is a node's."""
 BAD_DATA = {
-    "file": f"{packages()}/{{{{ 'bad' if influxdb_enterprise_package == 'influxdb-data' else '.' }}}}/{OF_ITS_KIND}"
+    "file": f"{packages()}/{{{{ 'bad' if influxdb_enterprise_package == 'influxdb-data' else '.' }}}}/{PACKAGE}"
 }
 
 
@@ -37,11 +37,11 @@ class Cluster(Fleet):
     """Three meta nodes and two data nodes."""
 
     playbook: ClassVar[str] = "influxdb_enterprise"
-    release: ClassVar[tuple[str, str]] = ("1.2.0", OF_ITS_KIND)
+    release: ClassVar[tuple[str, str]] = ("1.2.0", PACKAGE)
     processes: ClassVar[str] = "pgrep -u influxdb"
 
     def releases(self) -> dict[str, str]:
-        """Return the release of each member, as the cluster knows it."""
+        """Return the version that the cluster reports for each member."""
         members = MetaNode(self.address("meta1")).members()
         return {member["tcpAddr"].partition(":")[0]: member["version"] for member in members}
 
@@ -50,13 +50,13 @@ class Cluster(Fleet):
 
     @contextmanager
     def clients(self) -> Iterator[list[Writer]]:
-        """Have a client write to each data node, and prove in the end that each has all that any of them was told to be kept."""
+        """Write to each data node, then verify that every node has every acknowledged point."""
         hosts = [self.address(node) for node in DATA]
         with ExitStack() as stack:
             for node, host in zip(DATA, hosts, strict=True):
                 server = Influx(host)
                 server.query(f"CREATE DATABASE of_{node}", tolerate="already exists")
-                # One after the other, for each engine of the lab counts its shards itself.
+                # Sequentially, because each simulated data node numbers its own shards.
                 server.write(f"of_{node}", "autogen", [f"first value=1i {time.time_ns()}"])
             writers = [
                 stack.enter_context(Writer(host, database=f"of_{node}", interval=0.1))
@@ -73,27 +73,27 @@ Start = Callable[..., Cluster]
 
 
 OPTIONS = ("--product", "influxdb-data", "--nodes", "2")
-WAY_BACK = {"fleet_rollback_package": {"file": f"{packages()}/{OF_ITS_KIND}".replace("1.2.0", "1.1.2")}}
+ROLLBACK = {"fleet_rollback_package": {"file": f"{packages()}/{PACKAGE}".replace("1.2.0", "1.1.2")}}
 
 
 @pytest.fixture
 def cluster(fleet: Start) -> Cluster:
-    return fleet(*OPTIONS, kind=Cluster, **WAY_BACK)
+    return fleet(*OPTIONS, kind=Cluster, **ROLLBACK)
 
 
 @pytest.fixture(scope="module")
 def lasting(lasting_fleet: Start) -> Cluster:
-    return lasting_fleet(*OPTIONS, kind=Cluster, **WAY_BACK)
+    return lasting_fleet(*OPTIONS, kind=Cluster, **ROLLBACK)
 
 
 def done(one: Cluster, run: Run) -> None:
     assert run.code == 0, run.text
     assert set(run.statuses().values()) <= {"done", "nothing"}
-    wait_until("all members have the new release", lambda: one.is_whole(NEW))
+    wait_until("all members have the new version", lambda: one.is_whole(NEW))
 
 
 @pytest.mark.sample
-def test_a_data_node_whose_new_release_fails_serves_with_the_old_one(cluster: Cluster) -> None:
+def test_a_data_node_whose_new_version_fails_serves_with_the_old_one(cluster: Cluster) -> None:
     with cluster.clients():
         run = cluster.run(fleet_package=BAD_DATA)
     assert run.code != 0
@@ -111,10 +111,10 @@ def test_a_loss_is_reported_for_the_data_node_that_has_it(cluster: Cluster) -> N
     assert "data-missing" in cluster.run().report["verdict"]
 
 
-def test_a_cluster_that_fails_keeps_no_other_one_from_its_upgrade(fleet: Start) -> None:
-    """The next run goes on with it."""
-    bad = {"file": f"{packages()}/{{{{ 'bad' if inventory_hostname == 'data1' else '.' }}}}/{OF_ITS_KIND}"}
-    two = fleet(*OPTIONS[:-1], "4", "--cluster", "east,east,west", kind=Cluster, **WAY_BACK)
+def test_a_cluster_that_fails_does_not_block_another(fleet: Start) -> None:
+    """The next run resumes the failed cluster."""
+    bad = {"file": f"{packages()}/{{{{ 'bad' if inventory_hostname == 'data1' else '.' }}}}/{PACKAGE}"}
+    two = fleet(*OPTIONS[:-1], "4", "--cluster", "east,east,west", kind=Cluster, **ROLLBACK)
     run = two.run(fleet_package=bad)
     assert run.code != 0
     assert run.statuses() == {**dict.fromkeys(two.hosts, "done"), "data1": "rolled_back", "data2": "held"}
@@ -127,24 +127,22 @@ def test_a_cluster_that_fails_keeps_no_other_one_from_its_upgrade(fleet: Start) 
     ("node", "service", "words"),
     [("meta3", "influxdb-meta", "meta-unreached"), ("data2", "influxdb", "service-not-running")],
 )
-def test_a_member_that_is_down_keeps_all_others_in_service(
-    lasting: Cluster, node: str, service: str, words: str
-) -> None:
+def test_a_member_that_is_down_blocks_the_upgrade(lasting: Cluster, node: str, service: str, words: str) -> None:
     lasting.sh(node, f"systemctl stop {service}")
     refused(lasting, "service-not-running", words)
     lasting.sh(node, f"systemctl start {service}")
-    wait_until("all members have a release again", lambda: lasting.is_whole(OLD))
+    wait_until("all members report a version", lambda: lasting.is_whole(OLD))
 
 
-def test_writes_that_wait_for_a_node_keep_all_others_in_service(lasting: Cluster) -> None:
-    """The node is back, and does not take them: as long as that is so, only the other one has them."""
+def test_hinted_handoff_blocks_the_upgrade(lasting: Cluster) -> None:
+    """Until the queue drains, only one node has the writes."""
     lasting.sh("data2", "systemctl stop influxdb")
     Influx(lasting.address("data1")).write(
         "metrics", "autogen", [f"late value={number}i {10**18 + number}" for number in range(9)]
     )
     lasting.sh("data1", "cd /var/lib/influxdb/hh && for queue in *; do echo kept > $queue/0.held; done")
     lasting.sh("data2", "systemctl start influxdb")
-    wait_until("all members have a release again", lambda: lasting.is_whole(OLD))
+    wait_until("all members report a version", lambda: lasting.is_whole(OLD))
     refused(lasting, "handoff-waiting", influxdb_enterprise_settle_limit=5)
     lasting.sh("data1", "rm /var/lib/influxdb/hh/*/0.held")
 
@@ -167,7 +165,7 @@ def test_a_killed_controller(cluster: Cluster, words: str) -> None:
 
 
 class Balanced(Cluster):
-    """The same behind a balancer."""
+    """A cluster behind a load balancer."""
 
     @property
     def balancer(self) -> str:
@@ -183,7 +181,7 @@ class Balanced(Cluster):
 
 @pytest.fixture
 def balanced(fleet: Callable[..., Balanced]) -> Balanced:
-    return fleet(*OPTIONS, "--balancers", "1", kind=Balanced, fleet_hosts="influxdb_enterprise", **WAY_BACK)
+    return fleet(*OPTIONS, "--balancers", "1", kind=Balanced, fleet_hosts="influxdb_enterprise", **ROLLBACK)
 
 
 def test_readers_behind_a_balancer_see_no_error(balanced: Balanced) -> None:
@@ -194,7 +192,7 @@ def test_readers_behind_a_balancer_see_no_error(balanced: Balanced) -> None:
 
 
 DRAINED = "changed: [data1 -> localhost] => (item=http"
-"""What a run says when it has drained the server, before it changes the node."""
+"""The output between the drain and the version change."""
 
 
 @pytest.mark.parametrize(
@@ -205,7 +203,7 @@ DRAINED = "changed: [data1 -> localhost] => (item=http"
         pytest.param("data1  swap: ", "influxdb_enterprise", id="swap"),
     ],
 )
-def test_a_server_that_a_killed_controller_left_drained_is_put_back(
+def test_a_server_that_a_killed_controller_left_drained_is_enabled_again(
     balanced: Balanced, words: str, playbook: str
 ) -> None:
     with balanced.reader() as reader:
@@ -246,9 +244,9 @@ FORMER, LATER = "1.1.5-c1.1.5", "1.2.4-c1.2.5"
 
 
 class Enterprise(Cluster):
-    """The same of InfluxDB Enterprise 1.1, which does not read the metadata that 1.2 writes."""
+    """InfluxDB Enterprise 1.1, simulated with documented behaviour only. It cannot read the metadata of 1.2."""
 
-    release: ClassVar[tuple[str, str]] = ("1.2.5", OF_ITS_KIND.replace("1.2.0", "1.2.5"))
+    release: ClassVar[tuple[str, str]] = ("1.2.5", PACKAGE.replace("1.2.0", "1.2.5"))
 
 
 @pytest.mark.parametrize(
@@ -261,14 +259,14 @@ class Enterprise(Cluster):
         ),
     ],
 )
-def test_a_cluster_goes_back_to_1_1_at_once_with_the_metadata_of_before(fleet: Start, words: str) -> None:
-    package = {"file": f"{packages()}/{OF_ITS_KIND}".replace("1.2.0", "1.1.5")}
+def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fleet: Start, words: str) -> None:
+    package = {"file": f"{packages()}/{PACKAGE}".replace("1.2.0", "1.1.5")}
     one = fleet(*OPTIONS, "--version", "1.1.5", kind=Enterprise, fleet_rollback_package=package)
     with one.clients():
         assert one.run(influxdb_enterprise_backup="full").code == 0
     assert one.is_whole(LATER)
-    proved = "ls /var/lib/dbfleet/backup/*/data/verified.json 2>/dev/null || true"
-    assert len([node for node in METAS if one.sh(node, proved)]) == 1
+    verified = "ls /var/lib/dbfleet/backup/*/data/verified.json 2>/dev/null || true"
+    assert len([node for node in METAS if one.sh(node, verified)]) == 1
     server = Influx(one.address("data1"))
     server.query("CREATE DATABASE since")
     server.write("since", "autogen", ["late value=1i"])
@@ -283,7 +281,7 @@ def test_a_cluster_goes_back_to_1_1_at_once_with_the_metadata_of_before(fleet: S
         back = {"playbook": "recover"}
     run = one.run(**back)
     assert run.code == 0, run.text
-    wait_until("all members have the old release", lambda: one.is_whole(FORMER))
+    wait_until("all members have the old version", lambda: one.is_whole(FORMER))
     for node in DATA:
         assert "since/autogen/" in one.sh(
             node, "find /var/lib/influxdb/data.dbfleet-aside -path '*/since/autogen/*' -maxdepth 4"

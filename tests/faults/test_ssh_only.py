@@ -172,7 +172,7 @@ def test_check_of_a_move_to_a_new_cluster(fleet):
 
 def test_check_of_the_enterprise_playbooks(fleet):
     options = ("--balancers", "1", "--data", "none", "--net-admin")
-    cluster = fleet(*enterprise.OPTIONS, *options, kind=enterprise.Cluster, **enterprise.WAY_BACK)
+    cluster = fleet(*enterprise.OPTIONS, *options, kind=enterprise.Cluster, **enterprise.ROLLBACK)
     server = fleet("--version", "1.8.10", "--auth", "--prefix", "old", "--net-admin")
     passwords = {"influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader", "writer", "we ird"), "admin")}
     with only_ssh(cluster, 8091), only_ssh(server, 8086):

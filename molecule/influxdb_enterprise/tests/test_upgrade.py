@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All nodes run the new release, the data nodes hold what they held, and clients lost nothing."""
+"""All nodes run the new version, and no stored or acknowledged point is lost."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from testinfra.host import Host
 METAS, DATA = ["meta1", "meta2", "meta3"], ["data1", "data2"]
 
 
-def test_service_runs_the_new_release(host: Host, name: str) -> None:
+def test_service_runs_the_new_version(host: Host, name: str) -> None:
     service = host.service("influxdb-meta" if name in METAS else "influxdb")
     assert service.is_enabled
     assert service.is_running
     assert host.package("influxdb-meta" if name in METAS else "influxdb-data").version == "1.8.11-c1.2.0"
 
 
-def test_every_data_node_holds_what_it_held(host: Host, name: str) -> None:
+def test_every_data_node_keeps_its_data(host: Host, name: str) -> None:
     if name not in DATA:
         pytest.skip("a meta node holds no data")
     before = noted(f"holdings-{name}.json")
@@ -36,7 +36,7 @@ def test_clients_lost_nothing() -> None:
     assert seen["lost"] == [0, 0, 0, 0]
 
 
-def test_clients_of_the_balancer_were_always_answered() -> None:
+def test_clients_of_the_balancer_were_always_served() -> None:
     assert noted("clients.json")["outages"] == []
 
 

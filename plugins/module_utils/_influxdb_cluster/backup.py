@@ -51,31 +51,31 @@ SPARE = 64 << 20
 
 def backup(params, meta, run_command, clock, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Found
-    """Return the result of influxdb_cluster_backup. meta: the MetaNode to ask; clock: seconds since 1970."""
+    """Return the result of influxdb_cluster_backup. meta: the MetaNode to query; clock: seconds since 1970."""
     dest = os_path(params["dest"])
-    kept = prove(dest) if params["verify_only"] else read_marker(dest, KIND)
-    if kept:
-        return _result(False, dest, kept)
+    marker = verify(dest) if params["verify_only"] else read_marker(dest, KIND)
+    if marker:
+        return _result(False, dest, marker)
     refuse_foreign(dest)
     program = InfluxdCtl(params, run_command, "backup")
-    program.refuse_unfit(meta, dest)
+    program.require_usable(meta, dest)
     written = written_shards(meta)
     _refuse_full_disk(dest, written)
     if check_mode:
         return _result(True, dest, None)
-    kept = _taken(dest, program, meta, written, int(clock()))
-    write_marker(dest, kept)
-    return _result(True, dest, kept)
+    marker = _take_backup(dest, program, meta, written, int(clock()))
+    write_marker(dest, marker)
+    return _result(True, dest, marker)
 
 
-def _result(changed, dest, kept):
+def _result(changed, dest, marker):
     # type: (bool, str, Optional[Found]) -> Found
-    """kept: what the marker holds, None if a backup is predicted."""
-    found = kept or {"files": {}}
+    """kept is the marker's content, or None in check mode."""
+    found = marker or {"files": {}}
     return {
         "changed": changed,
         "path": path_text(dest),
-        "manifest": path_text(os.path.join(dest, os_path(found["manifest"]))) if kept else None,
+        "manifest": path_text(os.path.join(dest, os_path(found["manifest"]))) if marker else None,
         "databases": found.get("databases", []),
         "shards": found.get("shards", 0),
         "unconfirmed": found.get("unconfirmed", []),
@@ -99,7 +99,7 @@ def _refuse_full_disk(dest, written):
         )
 
 
-def _taken(dest, program, meta, written, now):
+def _take_backup(dest, program, meta, written, now):
     # type: (str, InfluxdCtl, Any, List[Found], int) -> Found
     """Take the backup and return the marker's content."""
     make_empty(dest)
@@ -110,7 +110,7 @@ def _taken(dest, program, meta, written, now):
             "a manifest",
             "see the log of the meta node",
         )
-    found = prove(dest)
+    found = verify(dest)
     shards = meta.shards()
     left = {shard["id"] for shard in shards}
     written = [shard for shard in written if shard["id"] in left]  # Others were dropped or expired meanwhile.
@@ -138,11 +138,11 @@ def _is_written(owners, silent):
     return any(owner["size"] for owner in owners) or (bool(owners) and all(owner["address"] in silent for owner in owners))
 
 
-def prove(dest):
+def verify(dest):
     # type: (str) -> Found
-    """Opens everything that the manifest names. numbers: those of the shards with points; files: name -> size and digest."""
+    """Read every file in the manifest. numbers: ids of the shards with points; files: name -> size and digest."""
     names = list_dir(dest)
-    files, shards = read_manifest(dest, names, lambda manifest: _opened(dest, manifest))
+    files, shards = read_manifest(dest, names, lambda manifest: _read_files(dest, manifest))
     [manifest] = [path_text(name) for name in names if name.endswith(".manifest")]
     return {
         "manifest": manifest,
@@ -153,14 +153,14 @@ def prove(dest):
     }
 
 
-def _opened(dest, manifest):
+def _read_files(dest, manifest):
     # type: (str, Found) -> Tuple[List[str], Dict[int, str]]
     """Return the names of the files, and the database of each shard with points."""
     if manifest["limited"]:
         raise broken(dest, "it covers only part of the cluster")
     meta = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
     if not os.path.isfile(meta) or os.path.getsize(meta) < max(manifest["meta"]["size"], 1):
-        raise broken(meta, "it is missing or cut off")
+        raise broken(meta, "it is missing or truncated")
     entries = manifest["files"] or []
     shards = {int(entry["shardID"]): entry["database"] for entry in entries if _members(dest, entry)}
     return [manifest["meta"]["fileName"]] + [entry["fileName"] for entry in entries], shards
@@ -176,8 +176,8 @@ def _members(dest, entry):
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     members = read_tar(path, gzip.open)[0] if entry["size"] else []
-    folder = "{0}/{1}/{2}/".format(entry["database"], entry["policy"], entry["shardID"])
+    prefix = "{0}/{1}/{2}/".format(entry["database"], entry["policy"], entry["shardID"])
     for name in members:
-        if not name.startswith(folder):
+        if not name.startswith(prefix):
             raise broken(path, "it holds {0}".format(name))
     return members

@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PAUSE = 1.0
 INTERNAL = "_internal"
-"""Each data node writes its own statistics there, with one copy."""
+"""Each data node writes its own statistics there, with one replica."""
 
 
 def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
@@ -92,11 +92,11 @@ def find_leader(params, connect):
     targets = connection.targets(params, "meta_nodes")
     clients = [connect(target) for target in targets]
     nodes = [connection.query_server(target, client.status) for client, target in zip(clients, targets)]
-    leader = _leading(nodes)
+    leader = _select_leader(nodes)
     return clients[nodes.index(leader)], leader, nodes
 
 
-def _leading(nodes):
+def _select_leader(nodes):
     # type: (List[Found]) -> Found
     """Return the meta node that calls itself the leader. Others may be behind, and without a quorum each shows an empty cluster."""
     reached = [node for node in nodes if node["reached"]]
@@ -111,10 +111,10 @@ def _leading(nodes):
     known = sorted({node["leader"] for node in reached if node["leader"]})
     if known:
         found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(" or ".join(known), asked)
-        remedy = "name every meta node in meta_nodes; where it is named, start it, or wait until another one leads"
+        remedy = "list every meta node in meta_nodes; if the leader is listed, start it or wait for an election"
     else:
-        found = "The meta nodes have no leader ({0} asked)".format(asked)
-        remedy = "start the other meta nodes: more than half of them are needed; one that never joined a cluster has none either"
+        found = "The meta nodes have no leader (queried: {0})".format(asked)
+        remedy = "start the other meta nodes: a leader needs a majority of the nodes that joined the cluster"
     raise FleetError(found, "a meta leader", remedy, reason="no-leader", meta_nodes=nodes)
 
 
@@ -142,11 +142,11 @@ def _member_problems(nodes, leader, members):
     for node in nodes:
         if node["reached"] and (node["leader"], node["peers"]) != (leader["leader"], leader["peers"]):
             message = (
-                "Meta node {0} names {1} as the leader of {2}, and the leader names {3} as that of {4}. "
-                "What to do: wait, and where it stays so, restart this node"
+                "Meta node {0} reports leader {1} and peers {2}, but the leader reports {3} and {4}. "
+                "What to do: wait, and restart this node if the difference persists"
             ).format(
                 node["raft_address"],
-                node["leader"] or "nobody",
+                node["leader"] or "none",
                 name_list(node["peers"]) or "none",
                 leader["leader"],
                 name_list(leader["peers"]),
@@ -193,7 +193,7 @@ def _shard_problems(shards, data_node_count):
     ):
         if chosen:
             databases = {shard["database"] for shard in chosen}
-            message = "{0} of {1} shards, in {2}, {3}".format(len(chosen), len(shards), name_list(sorted(databases)), words)
+            message = "Shards in {2} ({0} of {1}) {3}".format(len(chosen), len(shards), name_list(sorted(databases)), words)
             owners = {owner["address"] for shard in chosen for owner in shard["owners"]}
             problems.append(_problem(name, message, owners, databases))
     return problems

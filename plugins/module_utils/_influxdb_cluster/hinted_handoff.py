@@ -18,7 +18,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-QUESTION = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'"
+QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'"
 
 
 def read_hinted_handoff(params, connect, sleep):
@@ -30,15 +30,15 @@ def read_hinted_handoff(params, connect, sleep):
     for number in range(params["looks"]):
         if number:
             sleep(params["interval"])
-        looks = [read_queues(client, params["node_id"]) for client in clients]
-        held = sum(sum(look["queues"].values()) for look in looks)
-        points = [look.pop("points") for look in looks]
+        polls = [read_queues(client, params["node_id"]) for client in clients]
+        queued = sum(sum(poll["queues"].values()) for poll in polls)
+        points = [poll.pop("points") for poll in polls]
         new = any(now > before for now, before in zip(points, earlier))
-        if held or new:
+        if queued or new:
             break
         earlier = points
-    nodes = [dict(look, host=target["host"], port=target["port"]) for look, target in zip(looks, targets)]
-    return {"drained": not held and not new, "bytes": held, "data_nodes": nodes}
+    nodes = [dict(poll, host=target["host"], port=target["port"]) for poll, target in zip(polls, targets)]
+    return {"drained": not queued and not new, "bytes": queued, "data_nodes": nodes}
 
 
 def read_queues(client, node_id=None):
@@ -46,7 +46,7 @@ def read_queues(client, node_id=None):
     """Return a data node's queued bytes by destination id, and its counter of queued points."""
     queues = {}  # type: Dict[str, int]
     points = None
-    for row in client.query(QUESTION):
+    for row in client.query(QUERY):
         if row["_name"] == "write":
             points = row.get("pointReqHH")
             continue

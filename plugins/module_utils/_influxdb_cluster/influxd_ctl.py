@@ -54,20 +54,20 @@ class InfluxdCtl(object):
         self._timeout = params["timeout"]
         self._run_command = run_command
         self._program = command_line(params)
-        # The exit code of its help is 0 for nothing, and that of a wrong option too.
+        # The exit code does not show whether the command exists.
         result = run_command([params["program"], command, "-h"])
         options = OPTION.findall(result.out + result.err)
         if "db" not in options:
             raise FleetError(
                 "{0} has no command {1}: {2}".format(params["program"], command, failure_text(result)),
-                "that of InfluxDB Enterprise 1.1 or later",
-                "correct program; of InfluxDB Cluster, which has no backups, export the data with influx_inspect on each data node",
+                "influxd-ctl of InfluxDB Enterprise 1.1 or later",
+                "check program; InfluxDB Cluster has no backup command, so export the data with influx_inspect on each data node",
                 reason="no-command",
             )
         self.options = ["-strategy", "full"] if "strategy" in options else ["-full"] if "full" in options else []
         self._command = [command] + self.options
 
-    def refuse_unfit(self, meta, path):
+    def require_usable(self, meta, path):
         # type: (Any, str) -> None
         """Refuse meta nodes that require authentication or have no leader. path is the argument of run()."""
         try:
@@ -77,14 +77,14 @@ class InfluxdCtl(object):
                 raise
             by_hand = self._program + ["-auth-type", "basic", "-user", "USER", "-pwd", "PASSWORD"] + self._command + [path]
             raise FleetError(
-                "The meta nodes ask for a password, and influxd-ctl takes it on its command line only, where all users of this host see it",
+                "The meta nodes require authentication, and influxd-ctl would show the password to every user of this host",
                 "meta nodes with auth-enabled = false in [meta]",
-                "where you accept that, run it manually; the directory of a backup has to exist: {0}".format(path_text(" ".join(by_hand))),
+                "to accept that, run it manually (the backup directory must exist): {0}".format(path_text(" ".join(by_hand))),
                 reason="credentials",
             )
         if not status["leader"]:
             raise FleetError(
-                "{0} knows no leader of the meta nodes".format(meta.url),
+                "{0} reports no meta leader".format(meta.url),
                 "a leader",
                 "start the other meta nodes: more than half of them are needed",
                 reason="no-leader",

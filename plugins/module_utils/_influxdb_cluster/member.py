@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import require_redundant
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
 try:
@@ -22,7 +23,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LOOKS = 20
+POLLS = 20
 PAUSE = 0.5
 """Seconds between polls. A change shows at once, except during a leader election."""
 
@@ -30,7 +31,7 @@ PAUSE = 0.5
 def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     # type: (Found, Callable[[Found], Any], bool, Callable[[float], Any], Any) -> Found
     """Return the result of influxdb_cluster_member. connect makes a MetaNode out of the module's parameters and one address."""
-    leader, _said, nodes = find_leader(params, connect)
+    leader, _status, nodes = find_leader(params, connect)
     member = _find(leader, params)
     wanted = params["state"] == "present"
     if wanted == (member is not None):
@@ -53,7 +54,7 @@ def _confirm(params, connect, member, failure, sleep):
     # type: (Found, Callable[[Found], Any], Optional[Found], Optional[FleetError], Callable[[float], Any]) -> Optional[Found]
     """Wait until the metadata shows the change, and return the member. member: as before the change. failure: of the request."""
     wanted = member is None
-    for _look in range(LOOKS):
+    for _poll in range(POLLS):
         try:
             member = _find(find_leader(params, connect)[0], params)
         except FleetError as error:
@@ -92,9 +93,9 @@ def _change(leader, member, params, nodes, connect):
     own = _endpoints(member, nodes)
     if not own:
         raise FleetError(
-            "{0} is none of the meta nodes that respond".format(member["address"]),
-            "the meta node itself among meta_nodes, for it has to leave by itself",
-            "name all of them; set force where it is gone permanently",
+            "{0} is not among the meta nodes that respond".format(member["address"]),
+            "the meta node itself among meta_nodes, because it must remove itself",
+            "list all meta nodes, or set force if this one is gone permanently",
             reason="unreachable",
         )
     return lambda: connect(dict(params, host=own[0]["host"], port=own[0]["port"])).remove(member, False)
@@ -131,7 +132,7 @@ def _require_empty(nodes, address, force):
     if shards:
         databases = sorted({shard["tags"]["database"] for shard in shards})
         raise FleetError(
-            "{0} already has {1} shards, in {2}".format(address, len(shards), name_list(databases)),
+            "{0} already has {1}, in {2}".format(address, plural(len(shards), "shard"), name_list(databases)),
             "an empty node, because its shard ids would collide with the cluster's and mix databases",
             "stop the node, move its meta, data and wal directories aside, and start it again; influxdb_transfer can import them later",
             reason="node-not-empty",

@@ -31,7 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SERVER = "a meta node of InfluxDB Enterprise or InfluxDB Cluster"
 TOKEN_LIFE = 60
-"""Seconds for which a token is valid, as those that influxd-ctl makes."""
+"""Token lifetime in seconds, as in influxd-ctl."""
 LOCAL_TIMEOUT = 60
 """Seconds. A meta node queries every data node before it lists the shards."""
 NO_TIME = "0001-01-01T00:00:00Z"
@@ -42,7 +42,7 @@ def spec(**options):
     # type: (Any) -> Found
     """Return the arguments of AnsibleModule for a module that queries the meta nodes; options are its own."""
     common = dict(connection.arguments(8091), shared_secret={"type": "str", "no_log": True})
-    # It is given the addresses of all of them.
+    # meta_nodes replaces it.
     del common["host"]
     nodes = {"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS}
     return {
@@ -65,12 +65,12 @@ class MetaNode(object):
         self._session = session or http_session.new_session()
         self._session.verify = http_session.verification(params)
         if params["username"] and not params["shared_secret"]:
-            # As bytes, for requests would send text as Latin-1.
+            # As bytes, because requests would send text as Latin-1.
             self._session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
 
     def status(self):
         # type: () -> Found
-        """Return the Raft address of the node itself, of the leader that it knows (None without one), and of all that take part."""
+        """Return the node's version, and the Raft addresses of itself, its leader (or None) and its peers."""
         with self._understood("/status"):
             found = self._get("/status")
             return {
@@ -91,7 +91,7 @@ class MetaNode(object):
 
     def shards(self):
         # type: () -> List[Found]
-        """All shards, sorted by id, with what each owner says of its copy."""
+        """Return all shards by id, with the state of each replica."""
         with self._understood("/show-shards"):
             return sorted([_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"])
 
@@ -104,12 +104,12 @@ class MetaNode(object):
         """Return the body of a successful response."""
         code, text = self._exchange(method, path, form)
         if code not in (200, 204):
-            raise self._refusal(method + " " + path, code, text)
+            raise self._http_error(method + " " + path, code, text)
         return text
 
     def _exchange(self, method, path, form):
         # type: (str, str, Optional[Dict[str, str]]) -> Tuple[int, str]
-        """Status and body of any answer."""
+        """Return the status and body of the response."""
         with http_session.request_errors(self.url, SERVER):
             response = self._session.request(
                 method, self.url + path, data=form, headers=self._token(), timeout=self._params["timeout"], allow_redirects=False
@@ -119,23 +119,23 @@ class MetaNode(object):
 
     def _token(self):
         # type: () -> Dict[str, str]
-        """Return the header with a token, where there is a shared secret to sign it with."""
+        """Return the JWT header if a shared secret is set."""
         if not self._params["shared_secret"]:
             return {}
         expires = self._clock() + TOKEN_LIFE
         return {"Authorization": "Bearer " + token(self._params["username"], self._params["shared_secret"], expires)}
 
-    def _refusal(self, question, code, text):
+    def _http_error(self, request, code, text):
         # type: (str, int, str) -> FleetError
-        found = "{0} answers {1} to {2}: {3}".format(self.url, code, question, connection.error_text(text))
+        found = "{0} returned {1} for {2}: {3}".format(self.url, code, request, connection.error_text(text))
         if code in (401, 403):
-            remedy = "set username, and password or shared_secret, as [meta] of influxdb-meta.conf wants them"
+            remedy = "set username, and password or shared_secret, to match [meta] in influxdb-meta.conf"
             return FleetError(found, "valid credentials", remedy, reason="credentials")
-        return FleetError(found, "an answer", "see the log of the meta node", reason="server")
+        return FleetError(found, "a successful response", "see the log of the meta node", reason="server")
 
     def _understood(self, path):
         # type: (str) -> Any
-        remedy = "check that host and port are those of a meta node; a data node has none of this"
+        remedy = "check that host and port are those of a meta node, not of a data node"
         return connection.parsing(self.url, "GET " + path, "JSON of a meta node", remedy)
 
 
@@ -148,7 +148,7 @@ def local_meta_node(params):
 
 def token(user, secret, expires):
     # type: (str, str, float) -> str
-    """A JSON Web Token as the meta nodes want it: signed with their shared secret (HS256). expires: seconds since 1970."""
+    """Return a JSON Web Token signed with the shared secret (HS256). expires: seconds since 1970."""
     parts = [{"alg": "HS256", "typ": "JWT"}, {"username": to_text(user), "exp": int(expires)}]
     signed = b".".join(_base64url(to_bytes(json.dumps(part, sort_keys=True))) for part in parts)
     signature = hmac.new(to_bytes(secret), signed, hashlib.sha256).digest()

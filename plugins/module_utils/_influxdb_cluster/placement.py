@@ -42,7 +42,7 @@ class Placement(object):
     """Plans step by step, and knows what each data node will hold then.
 
     shards are those that can be read, as influxdb_cluster_info returns them. data_nodes are the addresses of all data nodes. room has the
-    bytes that may still be filled on each of them, and is empty if nobody knows.
+    usable bytes of each, and is empty if they are unknown.
     """
 
     def __init__(self, shards, data_nodes, room, now):
@@ -53,7 +53,7 @@ class Placement(object):
         self._room = dict(room)
         self._now = now
         self._owners = {}  # type: Dict[int, List[str]]
-        # The first are those that are lost with the fewest data nodes.
+        # Shards with the fewest replicas come first.
         self._shards = sorted(shards, key=lambda shard: (len(readable(shard)), -readable(shard)[0]["size"], shard["id"]))
         for shard in shards:
             self._owners[shard["id"]] = [owner["address"] for owner in shard["owners"]]
@@ -78,7 +78,7 @@ class Placement(object):
         cold = [shard for shard in self._shards if is_cold(shard, self._now)]
         for shard in cold:
             self._reduce(shard)
-        # What is to be changed already is inspected again when that is done.
+        # Shards with a planned step are reconsidered in the next round.
         planned = {step["shard"]["id"] for step in self.steps}
         while self._move([shard for shard in cold if shard["id"] not in planned]):
             planned.add(self.steps[-1]["shard"]["id"])
@@ -103,7 +103,7 @@ class Placement(object):
             gap = self.held[full] - self.held[node]
             if gap * len(self.held) <= SLACK * sum(self.held.values()):
                 return False
-            # A larger one would be much work for little.
+            # Moving a larger shard would barely reduce the imbalance.
             fitting = [
                 (abs(copy["size"] - gap / 2.0), shard["id"], shard, copy)
                 for shard in shards
@@ -119,7 +119,7 @@ class Placement(object):
 
     def _takes(self, node, shard):
         # type: (str, Found) -> bool
-        """Return whether a data node lacks a shard, and has room for it."""
+        """Return whether a data node lacks a shard, and has disk space for it."""
         size = readable(shard)[0]["size"]
         return node not in self._owners[shard["id"]] and size <= self._room.get(node, size)
 

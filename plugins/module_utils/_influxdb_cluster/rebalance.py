@@ -51,12 +51,12 @@ ROUND = 30
 """Seconds of copying between inspections, so that a bad replica does not serve for long."""
 PAUSE = 10
 """Seconds between polls while nothing can be copied."""
-SILENCE = 60
+GOSSIP_TIMEOUT = 60
 """Seconds to wait for a member's version. Gossip is slower during copies."""
-TOLD = 1
+PROGRESS_INTERVAL = 1
 """Seconds between progress reports."""
 SLOWEST = 1000000
-"""Bytes in a second. A copy that takes longer counts as stuck."""
+"""Bytes per second. A slower copy counts as stuck."""
 ATTEMPTS = 2
 """The first attempt may hit the remains of an interrupted copy, and removes them."""
 REPAIR = (
@@ -66,28 +66,28 @@ REPAIR = (
 
 
 class Rebalance(object):
-    """One run. connect makes a MetaNode out of the module's parameters and one address; tell gets the progress."""
+    """One run. connect makes a MetaNode out of the module's parameters and one address; on_progress receives progress."""
 
-    def __init__(self, params, connect, tell, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
+    def __init__(self, params, connect, on_progress, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
         # type: (Found, Callable[[Found], Any], Callable[[Found], Any], Callable[[], float], Callable[[float], Any], Any) -> None
         self._params = params
         self._data_nodes = data_nodes
         self._connect = connect
-        self._tell = tell
+        self._on_progress = on_progress
         self._clock = clock
         self._sleep = sleep
-        self._begun = clock()
+        self._started = clock()
         self._changed = False
-        # Of the copies to be made: shards and bytes, each done and left.
+        # Progress counters.
         self._shards = {"done": 0, "left": 0}
         self._bytes = {"done": 0, "left": 0}
-        self._vain = Counter()  # type: Counter[int]
+        self._failed_copies = Counter()  # type: Counter[int]
         self._room = dict(params["room"] or {})
 
     def run(self, check_mode):
         # type: (bool) -> Found
         """Return the result of influxdb_cluster_rebalance."""
-        cluster = self._look()
+        cluster = self._inspect()
         truncated = self._truncate(cluster, check_mode)
         placement = self._place(cluster)
         plan = placement.steps
@@ -97,19 +97,19 @@ class Rebalance(object):
         while placement.steps and not check_mode:
             ready = self._ready(placement)
             if ready:
-                self._do(ready)
-            elif self._clock() < self._begun + self._params["wait"]:
+                self._run_round(ready)
+            elif self._clock() < self._started + self._params["wait"]:
                 self._report(waits=True)
                 self._sleep(PAUSE)
             else:
                 break
-            cluster = self._look()
+            cluster = self._inspect()
             placement = self._place(cluster)
         return {
             "changed": bool(self._changed or (check_mode and self._ready(placement))),
             "truncated": truncated,
-            "plan": [_shown(step) for step in plan],
-            "left": [_shown(step) for step in placement.steps],
+            "plan": [_step_result(step) for step in plan],
+            "left": [_step_result(step) for step in placement.steps],
             "without_room": [shard["id"] for shard in placement.without_room],
             "unread": _unread(cluster["shards"]),
             "data_nodes": placement.held,
@@ -121,10 +121,10 @@ class Rebalance(object):
         """Return the time as the meta nodes write it."""
         return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self._clock()))
 
-    def _look(self):
+    def _inspect(self):
         # type: () -> Found
         """Return the cluster if it is healthy and on one version. A restart during an upgrade would interrupt a copy."""
-        params = dict(self._params, shards=True, patience=SILENCE)
+        params = dict(self._params, shards=True, patience=GOSSIP_TIMEOUT)
         end = self._clock() + PAUSE
         while True:
             cluster = read_cluster(params, self._connect, self._clock, self._sleep, self._data_nodes)
@@ -135,16 +135,16 @@ class Rebalance(object):
             if self._clock() >= end:
                 raise why
             # A replica is also "not found" while its owner is slow to respond, or before the first write has reached it.
-            self._sleep(TOLD)
+            self._sleep(PROGRESS_INTERVAL)
 
     def _truncate(self, cluster, check_mode):
         # type: (Found, bool) -> List[int]
-        """Close the current shards where later ones would have more copies, or take in a data node that has no shard yet."""
+        """Truncate the current shards if new ones would have more replicas, or would include an empty data node."""
         data_nodes = _data_nodes(cluster)
-        idle = set(data_nodes).difference(owner["address"] for shard in _own(cluster) for owner in shard["owners"])
+        idle = set(data_nodes).difference(owner["address"] for shard in _user_shards(cluster) for owner in shard["owners"])
         outgrown = [
             shard
-            for shard in _own(cluster)
+            for shard in _user_shards(cluster)
             if not is_closed(shard, self._now()) and (idle or len(shard["owners"]) < min(shard["replicas"], len(data_nodes)))
         ]
         if not outgrown or not self._params["truncate"]:
@@ -153,12 +153,12 @@ class Rebalance(object):
 
     def _place(self, cluster):
         # type: (Found) -> Placement
-        """Plan what is missing."""
+        """Plan the remaining steps."""
         data_nodes = _data_nodes(cluster)
         unknown = [node for node in data_nodes if self._room and node not in self._room]
         if unknown:
             raise FleetError("The option room lacks {0}".format(name_list(unknown)), "all data nodes, or none", "add them", reason="room")
-        placement = Placement([shard for shard in _own(cluster) if readable(shard)], data_nodes, self._room, self._now())
+        placement = Placement([shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._room, self._now())
         placement.complete()
         if self._params["remove"]:
             placement.even_out()
@@ -171,7 +171,7 @@ class Rebalance(object):
         """Return the steps that can be done now."""
         return [step for step in placement.steps if is_cold(step["shard"], self._now())]
 
-    def _do(self, steps):
+    def _run_round(self, steps):
         # type: (List[Found]) -> None
         """Copy for one round, check the new replicas, and only then remove surplus ones."""
         copied, errors = self._copy([step for step in steps if step["destination"]])
@@ -182,8 +182,8 @@ class Rebalance(object):
         for step in copied:
             why = reject_bad_copy(leader, nodes, shards, (step["shard"]["id"], step["source"], step["destination"]))
             if why:
-                self._vain[step["shard"]["id"]] += 1
-                if self._vain[step["shard"]["id"]] >= ATTEMPTS:
+                self._failed_copies[step["shard"]["id"]] += 1
+                if self._failed_copies[step["shard"]["id"]] >= ATTEMPTS:
                     remedy = "stop writing and deleting points of that time, and run again"
                     errors.append(FleetError(why, "a replica equal to its source", remedy, reason="copy-differs"))
             elif step["action"] == MOVE:
@@ -205,7 +205,7 @@ class Rebalance(object):
     def _verify(self, cluster):
         # type: (Found) -> Found
         """Compare all replicas, whether or not this run changed any: an earlier run may have failed or been killed."""
-        record = compare_all(self._data_nodes(self._params, cluster["members"]), _own(cluster), self._sleep)
+        record = compare_all(self._data_nodes(self._params, cluster["members"]), _user_shards(cluster), self._sleep)
         why = objection(record, self._params["accept"])
         if why:
             reason, remedy = (ACCEPT_DIFFERENT, REPAIR) if record["differences"] else ("replica-unread", None)
@@ -243,7 +243,7 @@ class Rebalance(object):
         try:
             copying = pool.map_async(copy, steps, chunksize=1)
             while not copying.ready():
-                copying.wait(TOLD)
+                copying.wait(PROGRESS_INTERVAL)
                 self._report()
             copying.get()
         finally:
@@ -255,8 +255,8 @@ class Rebalance(object):
         progress = {"waits": waits}  # type: Found
         for name, counted in (("shards", self._shards), ("bytes", self._bytes)):
             progress[name + "_done"], progress[name + "_total"] = counted["done"], sum(counted.values())
-        seconds = self._clock() - self._begun
-        self._tell(dict(progress, **speed(0, progress["bytes_done"], progress["bytes_total"], seconds)))
+        seconds = self._clock() - self._started
+        self._on_progress(dict(progress, **speed(0, progress["bytes_done"], progress["bytes_total"], seconds)))
 
 
 def _data_nodes(cluster):
@@ -264,7 +264,7 @@ def _data_nodes(cluster):
     return [member["address"] for member in cluster["members"] if member["kind"] == "data"]
 
 
-def _own(cluster):
+def _user_shards(cluster):
     # type: (Found) -> List[Found]
     """Return the shards of user databases."""
     return [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
@@ -277,13 +277,13 @@ def _health_problem(cluster):
     if wrong:
         return FleetError(wrong[0], reason="cluster")
     if len(cluster["versions"]) > 1:
-        told = "The members of the cluster have several versions: {0}".format(name_list(sorted(cluster["versions"])))
-        return FleetError(told, "one", "finish the upgrade of the cluster first", reason="cluster")
+        message = "The members of the cluster have several versions: {0}".format(name_list(sorted(cluster["versions"])))
+        return FleetError(message, "one", "finish the upgrade of the cluster first", reason="cluster")
     lost = ["{0} of {1}".format(shard["id"], owner["address"]) for shard in cluster["shards"] for owner in _lost(shard)]
     if lost:
         return FleetError(
-            "Data nodes lack shards of which others have copies: {0}".format(name_list(lost)),
-            "each copy where the metadata has it",
+            "Data nodes have lost their replicas of these shards: {0}".format(name_list(lost)),
+            "a replica on every owner",
             "wait if a data node has just started; otherwise restore each with influxdb_cluster_shard (state present), and run again",
             reason="copy-lost",
         )
@@ -303,7 +303,7 @@ def _unread(shards):
     return [shard["id"] for shard in shards if shard["owners"] and not awake.intersection(owner["address"] for owner in shard["owners"])]
 
 
-def _shown(step):
+def _step_result(step):
     # type: (Found) -> Found
     shard = step["shard"]
     return {

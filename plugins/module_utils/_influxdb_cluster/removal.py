@@ -58,7 +58,7 @@ def _present(shard):
 
 def _others(shard, address):
     # type: (Found, str) -> List[str]
-    """Return the nodes to compare with. If no owner reports the shard, only reading them reports an unwritten shard from a lost one."""
+    """Return the nodes to compare with. If no owner reports the shard, only a query distinguishes an unwritten shard from a lost one."""
     return [other for other in _present(shard) or [owner["address"] for owner in shard["owners"]] if other != address]
 
 

@@ -32,6 +32,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
     groups_of,
     series_key,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -220,5 +221,5 @@ def compare_all(nodes, shards, sleep=time.sleep):
         "after": dict(counts),
         "differences": [found.lacks[pair] for pair in sorted(found.lacks)],
         "skipped": sorted(found.unread.values()),
-        "sentence": "Compared {values:,} values in the replicas of {shards} shards".format(**counts),
+        "sentence": "Compared {0} in the replicas of {1}".format(plural(counts["values"], "value"), plural(counts["shards"], "shard")),
     }

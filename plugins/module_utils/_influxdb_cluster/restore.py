@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import LOOKS, PAUSE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import PAUSE, POLLS
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -28,62 +28,62 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NOTE = "restored.json"
-"""Beside the backup: into which cluster it was restored, by the addresses of its meta nodes, and when."""
+RECORD = "restored.json"
+"""Records beside the backup when it was restored, and the meta nodes of the target cluster."""
 
 
 def restore(params, meta, run_command, clock, sleep, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool) -> Found
-    """Return the result of influxdb_cluster_restore. meta: the MetaNode to ask; clock: seconds since 1970."""
-    folder = os_path(params["backup"])
-    kept = _proved(folder)
-    manifest = os.path.join(folder, os_path(kept["manifest"]))
+    """Return the result of influxdb_cluster_restore. meta: the MetaNode to query; clock: seconds since 1970."""
+    directory = os_path(params["backup"])
+    marker = _verified_marker(directory)
+    manifest = os.path.join(directory, os_path(marker["manifest"]))
     program = InfluxdCtl(params, run_command, "restore")
-    program.refuse_unfit(meta, manifest)
+    program.require_usable(meta, manifest)
     peers = meta.status()["peers"]
     moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(clock()))
-    wanted = [shard for shard in kept["written"] if (shard["expires"] or "9") > moment]
+    wanted = [shard for shard in marker["written"] if (shard["expires"] or "9") > moment]
     result = {"manifest": path_text(manifest), "databases": sorted({shard["database"] for shard in wanted}), "shards": len(wanted)}
-    note = read_json(os.path.join(folder, NOTE))
+    record = read_json(os.path.join(directory, RECORD))
     found = meta.shards()
-    if note.get("meta_nodes") == peers and not missing(wanted, found):
-        return dict(result, changed=False, restored_at=note["restored_at"])
-    _refuse_filled(found)
-    _refuse_silent(meta.members())
+    if record.get("meta_nodes") == peers and not missing(wanted, found):
+        return dict(result, changed=False, restored_at=record["restored_at"])
+    _require_empty(found)
+    _require_all_up(meta.members())
     if check_mode:
         return dict(result, changed=True, restored_at=None)
     program.run(manifest, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again")
     _wait(wanted, meta, sleep)
-    note = {"meta_nodes": peers, "restored_at": int(clock())}
-    write_json(os.path.join(folder, NOTE), note, durable=True)
-    return dict(result, changed=True, restored_at=note["restored_at"])
+    record = {"meta_nodes": peers, "restored_at": int(clock())}
+    write_json(os.path.join(directory, RECORD), record, durable=True)
+    return dict(result, changed=True, restored_at=record["restored_at"])
 
 
-def _proved(folder):
+def _verified_marker(directory):
     # type: (str) -> Found
-    kept = read_marker(folder, KIND)
-    if kept is None:
+    marker = read_marker(directory, KIND)
+    if marker is None:
         raise FleetError(
-            "{0} holds no backup that was verified".format(path_text(folder)),
+            "{0} holds no backup that was verified".format(path_text(directory)),
             "the dest of influxdb_cluster_backup",
             "correct backup, or make one with that module",
             reason="no-backup",
         )
-    return kept
+    return marker
 
 
 def missing(wanted, found):
     # type: (List[Found], List[Found]) -> List[Tuple[str, str, str]]
-    """Database, retention policy and start of those that are not found. A restore may give them other numbers."""
-    return sorted((_places(wanted) - _places(found)).elements())
+    """Return database, retention policy and start of the missing shards. A restore may change shard ids."""
+    return sorted((_shard_keys(wanted) - _shard_keys(found)).elements())
 
 
-def _places(shards):
+def _shard_keys(shards):
     # type: (List[Found]) -> collections.Counter[Tuple[str, str, str]]
     return collections.Counter((shard["database"], shard["retention_policy"], shard["start"]) for shard in shards)
 
 
-def _refuse_filled(shards):
+def _require_empty(shards):
     # type: (List[Found]) -> None
     databases = {shard["database"] for shard in shards} - {INTERNAL}
     if databases:
@@ -95,23 +95,23 @@ def _refuse_filled(shards):
         )
 
 
-def _refuse_silent(members):
+def _require_all_up(members):
     # type: (List[Found]) -> None
     silent = [member["address"] for member in members if member["version"] is None]
     if silent:
         raise FleetError(
             "Members of the cluster report no version: {0}".format(name_list(silent)),
             "all members up, because a failed restore leaves partial databases",
-            "start them, or wait a minute where they were just started",
+            "start them, or wait a minute if they were just started",
             reason="member-silent",
         )
 
 
 def _wait(wanted, meta, sleep):
     # type: (List[Found], Any, Callable[[float], Any]) -> None
-    """A meta node that does not lead learns of the shards a little later."""
-    for _look in range(LOOKS):
-        # Without an owner, or without points on one, a shard answers no query.
+    """Poll for the restored shards, because a follower lags behind the leader."""
+    for _poll in range(POLLS):
+        # Without an owner, or without points on one, a shard cannot serve queries.
         whole = [shard for shard in meta.shards() if shard["owners"] and all(owner["size"] != 0 for owner in shard["owners"])]
         lost = missing(wanted, whole)
         if not lost:

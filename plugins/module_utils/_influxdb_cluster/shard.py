@@ -90,13 +90,13 @@ def _find(shards, number):
     # type: (List[Found], int) -> Found
     found = next((shard for shard in shards if shard["id"] == number), None)
     if found is None:
-        raise _refusal("no-shard", "There is no shard {0}".format(number), "the number of one", "see influxdb_cluster_info")
+        raise _refusal("no-shard", "There is no shard {0}".format(number), "an existing shard id", "see influxdb_cluster_info")
     return found
 
 
 def copy_of(shard, address):
     # type: (Found, str) -> Optional[Found]
-    """Return the owner at an address, None if it is none."""
+    """Return the owner at an address, or None."""
     return next((owner for owner in shard["owners"] if owner["address"].lower() == address.lower()), None)
 
 
@@ -108,16 +108,16 @@ def _source(shard, address, now):
     if not found or found["error"]:
         raise _refusal(
             "no-source",
-            "{0} has no copy of shard {1} that can be read".format(address or "No data node", shard["id"]),
+            "{0} has no readable replica of shard {1}".format(address or "The cluster", shard["id"]),
             "a data node that is up and has the shard",
             "see its owners (influxdb_cluster_info)",
         )
     if not (found["state"] == "cold" if found["state"] else is_closed(shard, now)):
         raise _refusal(
             "shard-hot",
-            "Shard {0} is written, or was until some minutes ago".format(shard["id"]),
+            "Shard {0} is hot: it was written to recently".format(shard["id"]),
             "a cold shard, because the copy would miss concurrent writes",
-            "close the current shards (influxdb_cluster_truncate), stop writing old points, and wait until it is cold",
+            "truncate the current shards (influxdb_cluster_truncate), stop writing old points, and wait until it is cold",
         )
     return found
 
@@ -125,13 +125,13 @@ def _source(shard, address, now):
 def _file_difference(number, before, source, copy):
     # type: (int, Found, Found, Found) -> Optional[str]
     """A cold shard has only complete files, which are copied as they are. before and source: the source before and after the copy."""
-    what = "The copy of shard {0} on {1}".format(number, copy["address"])
+    what = "The new replica of shard {0} on {1}".format(number, copy["address"])
     if copy["error"]:
         return "{0} cannot be read ({1})".format(what, copy["error"])
     if (source["state"], source["modified"]) != (before["state"], before["modified"]):
-        return "{0} lacks what was changed on {1} while it was made".format(what, source["address"])
+        return "{0} lacks changes made on {1} during the copy".format(what, source["address"])
     if copy["size"] != before["size"]:
-        return "{0} has {1} bytes, and that on {2} {3}".format(what, copy["size"], source["address"], before["size"])
+        return "{0} has {1} bytes, but its source on {2} has {3}".format(what, copy["size"], source["address"], before["size"])
     return None
 
 

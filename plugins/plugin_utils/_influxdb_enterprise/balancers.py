@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
@@ -21,38 +23,35 @@ REFUSALS: Mapping[str, str] = {
 """Finding ids by failure reason; any other reason is balancer-unreachable."""
 
 
-def of_balancers(looks: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
+def of_balancers(results: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
     """Return the findings about the balancers of a data node; others are nodes of its cluster that may come back before its turn."""
     return_first = any(one["out"] or one["resume"] for one in others)
-    refused = [_refusal(look) for look in looks if "server" not in look]
-    return refused + [_last(look) for look in looks if _is_needed(look) and not return_first]
+    errors = [_refusal(result) for result in results if "server" not in result]
+    return errors + [_last_server(result) for result in results if _is_last_server(result) and not return_first]
 
 
-def _refusal(look: Facts) -> Finding:
-    message, _mark, remedy = (
-        str(look.get("msg") or "A balancer cannot be queried").rstrip(".").partition(". What to do: ")
-    )
-    id_ = REFUSALS.get(look.get("reason", ""), "balancer-unreachable")
-    return finding(id_, "error", message, remedy or "correct influxdb_enterprise_balancers")
+def _refusal(result: Facts) -> Finding:
+    advice = "" if split_remedy(result.get("msg", ""))[1] else "correct influxdb_enterprise_balancers"
+    return refused(REFUSALS.get(result.get("reason", ""), "balancer-unreachable"), result, advice)
 
 
-def _is_needed(look: Facts) -> bool:
+def _is_last_server(result: Facts) -> bool:
     """Return whether the requests of a balancer all go to this node."""
-    return "server" in look and not look["server"]["out"] and not look["others_up"]
+    return "server" in result and not result["server"]["out"] and not result["others_up"]
 
 
-def _last(look: Facts) -> Finding:
+def _last_server(result: Facts) -> Finding:
     return finding(
         "balancer-last-server",
         "blocker",
-        f"{look['item']['stats_url']} has no other server in {look['item']['backend']} that is up",
-        "see why the others are down; or put balancer-last-server into fleet_accept, and its clients see errors while the node restarts",
+        f"{result['item']['stats_url']} has no other server in {result['item']['backend']} that is up",
+        "start the other servers, or add balancer-last-server to fleet_accept to allow client errors during the restart",
     )
 
 
-def leaving(node: EnterpriseNode, looks: Sequence[Facts]) -> dict[str, Any]:
+def leaving(node: EnterpriseNode, results: Sequence[Facts]) -> dict[str, Any]:
     """Add to the node's drain list (out) the balancers in which it is enabled and another server is up."""
-    found = [_name(look["item"]) for look in looks if not look["server"]["out"] and look["others_up"]]
+    found = [_name(result["item"]) for result in results if not result["server"]["out"] and result["others_up"]]
     return {**node, "out": [*node["out"], *(one for one in found if one not in node["out"])]}
 
 

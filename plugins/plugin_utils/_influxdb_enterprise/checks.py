@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import (
@@ -22,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
-OF_SHARDS = ("shard-copies-missing", "shard-copy-single", "shard-unowned")
+SHARD_PROBLEMS = ("shard-copies-missing", "shard-copy-single", "shard-unowned")
 """The problems of influxdb_cluster_info that concern shards rather than members."""
 
 SEVERITIES: Mapping[str, Severity] = {
@@ -34,19 +35,19 @@ SEVERITIES: Mapping[str, Severity] = {
 
 CHECKS_KEYS = (1, 12)
 """From this version on, a node inspects the mode of its private key (InfluxDB 1.12.3, pkg/tlsconfig/certconfig.go)."""
-NOT_THE_OWNERS = 0o177
+FORBIDDEN_KEY_BITS = 0o177
 
 NEEDS_SECRET = (1, 6, 4)
-"""From this version of InfluxDB Enterprise on, a meta node that asks for a password does not start without a shared secret."""
+"""From this version of InfluxDB Enterprise on, a meta node with authentication does not start without a shared secret."""
 
 
 def preflight(
-    node: EnterpriseNode, target: str, cluster: Facts, handoff: Facts, hosts: Sequence[EnterpriseNode], offer: Facts
+    node: EnterpriseNode, target: str, cluster: Facts, handoff: Facts, hosts: Sequence[EnterpriseNode], package: Facts
 ) -> list[Finding]:
     """Return a node's findings, except those of the package manager.
 
     cluster and handoff are the results of influxdb_cluster_info and influxdb_hinted_handoff_info, failed or not. hosts are the cluster's
-    nodes and peers, including this one. offer is the new package, or {}.
+    nodes and peers, including this one. package is the new package, or {}.
     """
     resume = node["resume"]
     if resume and not same(resume["target"], target):
@@ -58,17 +59,21 @@ def preflight(
                 f"finish it (fleet_target_version={resume['target']}), or undo it with the playbook dbfleet.upgrade.recover",
             )
         ]
-    away = [one for one in hosts if one["resume"]]
-    found = [] if resume else [*_of_service(node["service"]), *_of_secret(node, target), *_of_package(node, offer)]
+    interrupted = [one for one in hosts if one["resume"]]
+    found = (
+        []
+        if resume
+        else [*_check_service(node["service"]), *_check_secret(node, target), *_check_package(node, package)]
+    )
     if "problems" not in cluster:
-        mending = "undo the interrupted change with the playbook dbfleet.upgrade.recover" if away else ""
-        return [*found, refused("cluster-unchecked", cluster, mending)]
+        advice = "undo the interrupted change with the playbook dbfleet.upgrade.recover" if interrupted else ""
+        return [*found, refused("cluster-unchecked", cluster, advice)]
     return [
         *found,
-        *_of_members(node, cluster, hosts),
-        *of_cluster(cluster, {name for one in away for name in _names(one)}),
+        *_check_members(node, cluster, hosts),
+        *of_cluster(cluster, {name for one in interrupted for name in _names(one)}),
         # Queues are expected while an interrupted data node is down.
-        *([] if any(one["kind"] == DATA for one in away) else _of_handoff(handoff)),
+        *([] if any(one["kind"] == DATA for one in interrupted) else _check_handoff(handoff)),
     ]
 
 
@@ -102,19 +107,19 @@ def against_the_way_back(node: EnterpriseNode) -> list[Finding]:
 
 def _names(node: EnterpriseNode) -> set[str]:
     """Return every address by which a cluster problem may name the node."""
-    told = {node["member"][name] for name in ("address", "tcp_address") if name in node["member"]}
-    return told | {f"{node['address']['host']}:{node['address']['port']}"}
+    addresses = {node["member"][name] for name in ("address", "tcp_address") if name in node["member"]}
+    return addresses | {f"{node['address']['host']}:{node['address']['port']}"}
 
 
-def _of_package(node: EnterpriseNode, offer: Facts) -> list[Finding]:
+def _check_package(node: EnterpriseNode, package: Facts) -> list[Finding]:
     name = node["package"]["name"]
-    if offer.get("name", name) == name:
+    if package.get("name", name) == name:
         return []
-    message = f"The package is {offer['name']}, but this {node['kind']} node has {name}"
+    message = f"The package is {package['name']}, but this {node['kind']} node has {name}"
     return [finding("package-product", "error", message, "set fleet_package for each kind of node to its own package")]
 
 
-def _of_service(service: Facts) -> list[Finding]:
+def _check_service(service: Facts) -> list[Finding]:
     if service["exists"] and service["active"]:
         return of_restart(service)
     name = service["name"]
@@ -125,7 +130,7 @@ def _of_service(service: Facts) -> list[Finding]:
     return [finding("service-unknown", "error", f"There is no service {name}", remedy)]
 
 
-def _of_secret(node: EnterpriseNode, target: str) -> list[Finding]:
+def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
     settings = node["settings"]
     if (
         not settings.get("auth")
@@ -138,7 +143,7 @@ def _of_secret(node: EnterpriseNode, target: str) -> list[Finding]:
         finding(
             "meta-secret",
             "error",
-            f"The meta node asks for a password and has no shared secret, without which {target} does not start",
+            f"The meta node requires authentication but has no shared secret, without which {target} does not start",
             "set internal-shared-secret in [meta] of each meta node, and the same as meta-internal-shared-secret on the data nodes; restart"
             " them one by one",
         )
@@ -146,9 +151,13 @@ def _of_secret(node: EnterpriseNode, target: str) -> list[Finding]:
 
 
 def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
-    """Return the finding where a version would not start with a node's private key. result is that of stat, {} or skipped without HTTPS."""
+    """Return a finding if the target would reject the mode of the private key. result is that of stat, {} or skipped without HTTPS."""
     mode = (result.get("stat") or {}).get("mode")
-    if not release(node["version"]) < CHECKS_KEYS <= release(target) or not mode or not int(mode, 8) & NOT_THE_OWNERS:
+    if (
+        not release(node["version"]) < CHECKS_KEYS <= release(target)
+        or not mode
+        or not int(mode, 8) & FORBIDDEN_KEY_BITS
+    ):
         return []
     key = node["settings"]["http"]["key"]
     return [
@@ -162,17 +171,17 @@ def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
 
 
 def of_backup(result: Facts) -> list[Finding]:
-    """Return the finding where the cluster cannot be backed up, by the result of influxdb_cluster_backup in check mode."""
+    """Return a finding if the cluster cannot be backed up, from the result of influxdb_cluster_backup in check mode."""
     return [] if "path" in result else [refused("backup-refused", result)]
 
 
-def refused(id_: str, result: Facts, mending: str = "") -> Finding:
-    """Return the finding about a module that failed, with what it said."""
-    message, _mark, remedy = str(result.get("msg") or "no reason was given").rstrip(".").partition(". What to do: ")
-    return finding(id_, "error", message, mending or remedy or "fix that and run again")
+def refused(id_: str, result: Facts, advice: str = "") -> Finding:
+    """Return a failed module's message as an error finding."""
+    message, remedy = split_remedy(result.get("msg") or "no reason was given")
+    return finding(id_, "error", message, advice or remedy or "fix that and run again")
 
 
-def _of_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[EnterpriseNode]) -> list[Finding]:
+def _check_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[EnterpriseNode]) -> list[Finding]:
     """Return a finding if the inventory and the cluster have different members."""
     if not node["member"]:
         others = some(one["address"] for one in cluster["members"] if one["kind"] == node["kind"])
@@ -180,8 +189,8 @@ def _of_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[Enterprise
             finding(
                 "member-unknown",
                 "error",
-                f"The cluster has no {node['kind']} node of the name {node['machine']['hostname']}, but {others or 'none'}",
-                "give the host in the inventory the name that the cluster has for it, or add it to the cluster first",
+                f"The cluster has no {node['kind']} node named {node['machine']['hostname']} (members: {others or 'none'})",
+                "use the member's name or address in the inventory, or add the node to the cluster first",
             )
         ]
     known = {one["member"].get("address") for one in hosts}
@@ -198,17 +207,17 @@ def _of_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[Enterprise
     ]
 
 
-def of_cluster(cluster: Facts, away: set[str]) -> list[Finding]:
-    """Return the findings out of what influxdb_cluster_info found, but for the absence of members in away."""
+def of_cluster(cluster: Facts, interrupted: set[str]) -> list[Finding]:
+    """Return the cluster's problems as findings, except the absence of interrupted members."""
     found = []
     for one in cluster["problems"]:
-        if one["id"] in OF_SHARDS or not set(one["members"]) <= away:
-            message, _mark, remedy = str(one["message"]).rstrip(".").partition(". What to do: ")
+        if one["id"] in SHARD_PROBLEMS or not set(one["members"]) <= interrupted:
+            message, remedy = split_remedy(one["message"])
             found.append(finding(one["id"], SEVERITIES.get(one["id"], "error"), message, remedy))
     return found
 
 
-def _of_handoff(handoff: Facts) -> list[Finding]:
+def _check_handoff(handoff: Facts) -> list[Finding]:
     """Return a finding unless the hinted handoff queues are empty."""
     why = not_drained(handoff)
     if not why:
@@ -225,8 +234,8 @@ def not_drained(handoff: Facts) -> str:
         return str(handoff.get("msg") or "The hinted handoff queues cannot be read.")
     if handoff["drained"]:
         return ""
-    keeping = [one["host"] for one in handoff["data_nodes"] if any(one["queues"].values())]
-    return f"Hinted handoff queues hold {handoff['bytes']:,} bytes: {some(keeping) or 'writes are still being queued'}."
+    queuing = [one["host"] for one in handoff["data_nodes"] if any(one["queues"].values())]
+    return f"Hinted handoff queues hold {handoff['bytes']:,} bytes: {some(queuing) or 'writes are still being queued'}."
 
 
 def is_draining(handoff: Facts, cluster: Facts) -> bool:
@@ -235,7 +244,7 @@ def is_draining(handoff: Facts, cluster: Facts) -> bool:
 
 
 def _member_problems(cluster: Facts) -> list[str]:
-    return [str(one["message"]) for one in cluster["problems"] if one["id"] not in OF_SHARDS]
+    return [str(one["message"]) for one in cluster["problems"] if one["id"] not in SHARD_PROBLEMS]
 
 
 def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
@@ -244,7 +253,7 @@ def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
     cluster is the result of influxdb_cluster_info, failed or not. Shard problems existed before and are ignored.
     """
     if "problems" not in cluster:
-        return str(cluster.get("msg") or "no meta node answers")
+        return str(cluster.get("msg") or "no meta node responds")
     if not version:
         return ""
     wrong = _member_problems(cluster)
@@ -255,7 +264,7 @@ def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
         return f"The cluster has no {node['kind']} node {node['names'][0]} any more."
     if same(own["version"], version):
         return ""
-    return f"The cluster says that {own['address']} runs {number(own['version'])}. Expected: {version}."
+    return f"The cluster reports that {own['address']} runs {number(own['version'])}. Expected: {version}."
 
 
 def is_uniform(cluster: Facts) -> bool:

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 
 def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster: str) -> list[str]:
-    """Return the hosts of a cluster, which has to be named (fleet_cluster) where the inventory has several."""
+    """Return the hosts of a cluster. Its name is required if the inventory has several."""
     clusters: dict[str, list[str]] = {}
     for host in hosts:
         clusters.setdefault(str(hostvars[host].get("fleet_cluster") or ""), []).append(host)
@@ -27,7 +27,7 @@ def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster: str) 
     raise FleetError(
         f"The group influxdb_enterprise has {f'no cluster {cluster}' if cluster else 'several clusters' if clusters else 'no hosts'}",
         "the meta and data nodes of the cluster that takes the data, all with one fleet_cluster",
-        f"name it in influxdb_to_enterprise_cluster ({some(sorted(clusters)) or 'none is there'})",
+        f"name it in influxdb_to_enterprise_cluster ({some(sorted(clusters)) or 'none found'})",
     )
 
 
@@ -41,7 +41,7 @@ def _address(host: str, facts: Facts) -> str:
 
 
 def members_of(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, str]:
-    """Return the host of each data node, by the address that the cluster has for it, as far as the inventory has it."""
+    """Return the host of each data node that is in the inventory, by cluster address."""
     known = {}
     for host in reversed(hosts):
         names = [host.lower(), _address(host, hostvars[host]).lower()]

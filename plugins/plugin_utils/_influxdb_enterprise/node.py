@@ -31,39 +31,39 @@ META, DATA = "meta", "data"
 OTHER = {META: DATA, DATA: META}
 
 SWAP_ID = swap_id("influxdb_enterprise", "influxdb_enterprise_1_2", "influxdb_enterprise_1_3", "influxdb_cluster")
-"""How a change of a node is named: PATH-FROM-TO."""
+"""Matches the id of a change: PATH-FROM-TO."""
 
 CONFIGURATIONS: Mapping[str, str] = {
     META: "/etc/influxdb/influxdb-meta.conf",
     DATA: influxdb_settings.PACKAGED_PATH,
 }
-"""Where the packages have the configuration of each kind of node."""
+"""The packaged configuration path of each kind of node."""
 
 METADATA_SINCE = (1, 2)
 """Older versions of InfluxDB Enterprise cannot read this one's metadata (InfluxDB Enterprise 1.2, Upgrading)."""
 
 HANDOFF_SINCE = (1, 3)
-"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 version notes)."""
+"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes)."""
 
 RANKS = 1000
 """The range of fleet_rank within each group: meta followers, the leader, data nodes."""
 
 
-def config_path(look: EnterpriseNode) -> str:
+def config_path(info: EnterpriseNode) -> str:
     """Return the path of the configuration that the node's service reads."""
-    return influxdb.config_path(look, CONFIGURATIONS[look["kind"]])
+    return influxdb.config_path(info, CONFIGURATIONS[info["kind"]])
 
 
-def configured(look: EnterpriseNode, config: Facts, path: str, host: str, out: Facts) -> EnterpriseNode:
+def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: Facts) -> EnterpriseNode:
     """Return the node with its effective settings. config and out are the slurped configuration and drain marker.
 
     installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
     """
-    resume = unfinished(look, SWAP_ID)
-    installed = look["package"]["upstream"]
-    settings = _settings(look, slurp_text(config, path), installed, path)
+    resume = unfinished(info, SWAP_ID)
+    installed = info["package"]["upstream"]
+    settings = _settings(info, slurp_text(config, path), installed, path)
     node: EnterpriseNode = {
-        **look,
+        **info,
         "config_path": path,
         "settings": settings,
         "address": {"host": host, "port": settings["http"]["port"]},
@@ -72,19 +72,19 @@ def configured(look: EnterpriseNode, config: Facts, path: str, host: str, out: F
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }
-    return node if resume or not _was_stopped_for_rollback(look) else {**node, "resume": kept(node)["last"]}
+    return node if resume or not _was_stopped_for_rollback(info) else {**node, "resume": kept(node)["last"]}
 
 
-def _was_stopped_for_rollback(look: EnterpriseNode) -> bool:
+def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
     """Return whether a joint rollback stopped this node and was interrupted before changing it."""
-    last = (look["state"]["journal"] or {"last": {}})["last"]
-    return not look["service"]["active"] and last.get("phase") == "rollback" and last.get("status") != "ok"
+    last = (info["state"]["journal"] or {"last": {}})["last"]
+    return not info["service"]["active"] and last.get("phase") == "rollback" and last.get("status") != "ok"
 
 
-def _settings(look: EnterpriseNode, text: str, installed: str, path: str) -> dict[str, Any]:
-    found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), look["environment"], release(installed))
-    if look["kind"] == DATA:
-        settings = influxdb_settings.settings(text, look["environment"], installed, path)
+def _settings(info: EnterpriseNode, text: str, installed: str, path: str) -> dict[str, Any]:
+    found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), info["environment"], release(installed))
+    if info["kind"] == DATA:
+        settings = influxdb_settings.settings(text, info["environment"], installed, path)
         return {**settings, "meta_https": found.flag((META, "meta-tls-enabled"), False)}
     certificate = found.text((META, "https-certificate"), "")
     return {
@@ -101,7 +101,7 @@ def _settings(look: EnterpriseNode, text: str, installed: str, path: str) -> dic
 
 
 def product(node: EnterpriseNode) -> str:
-    """Return which of the two products a node is of, by its version."""
+    """Return the product, which the version identifies."""
     return "influxdb_cluster" if is_open_cluster(node["installed"]) else "influxdb_enterprise"
 
 
@@ -138,9 +138,9 @@ def speaks_https(found: Sequence[EnterpriseNode], kind: str) -> bool:
 
 
 def in_cluster(node: EnterpriseNode, cluster: Facts, names: Sequence[str]) -> EnterpriseNode:
-    """Return the node with what its cluster knows of it: member, whether it leads the meta nodes, and who else is a member.
+    """Add the node's membership, and the cluster's members and problems.
 
-    cluster is the result of influxdb_cluster_info, failed or not; names are those that the host has for Ansible.
+    cluster is the result of influxdb_cluster_info, failed or not; names are the host's inventory name and address.
     """
     named: EnterpriseNode = {**node, "names": [name.lower() for name in (node["machine"]["hostname"], *names)]}
     member = member_in(cluster, named)
@@ -188,7 +188,7 @@ def host_of(member: Facts) -> str:
 
 
 def _short(host: str) -> str:
-    """Return the name of a host without its domain; an address is no name."""
+    """Return a host name without its domain, or an IP address unchanged."""
     return host if host.replace(".", "").isdigit() else host.partition(".")[0]
 
 
@@ -237,7 +237,7 @@ def ready(node: EnterpriseNode, version: str, timeout: int) -> dict[str, Any]:
 
 
 def folders(node: EnterpriseNode) -> list[str]:
-    """Return the directories whose owner and mode have to outlast the installation of a package."""
+    """Return the directories whose owner and mode must survive a package installation."""
     settings = node["settings"]
     return [
         *(settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings),
@@ -246,7 +246,7 @@ def folders(node: EnterpriseNode) -> list[str]:
 
 
 def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:
-    """Return whether the version old does not read the metadata that the version new writes."""
+    """Return whether the old version cannot read the new version's metadata."""
     return product(node) == "influxdb_enterprise" and release(old) < METADATA_SINCE <= release(new)
 
 
@@ -259,7 +259,7 @@ def needs_joint_rollback(node: EnterpriseNode, old: str, new: str) -> bool:
 def left_by_new(node: EnterpriseNode, old: str, new: str) -> list[dict[str, str]]:
     """Return what node_swap has to move away in a rollback of a data node from the version new to old.
 
-    A version of InfluxDB Enterprise writes the files of the InfluxDB of the same number. All of InfluxDB Cluster are made of InfluxDB 1.8.
+    InfluxDB Enterprise has the storage engine of the OSS version with the same number. InfluxDB Cluster always has that of 1.8.
     """
     return (
         influxdb_arguments.left_by_new(node, old, new)

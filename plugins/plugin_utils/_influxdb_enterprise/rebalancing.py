@@ -27,7 +27,7 @@ FILLED = 0.9
 
 
 def meta_nodes(cluster: Facts) -> list[dict[str, Any]]:
-    """Return where the meta nodes answer, by the result of influxdb_cluster_info for all nodes."""
+    """Return the addresses that responded as meta nodes."""
     return [{"host": node["host"], "port": node["port"]} for node in cluster["meta_nodes"] if node["reached"]]
 
 
@@ -48,34 +48,34 @@ def accepted(accept: str | Sequence[str]) -> list[str]:
 
 
 def room(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, int]:
-    """Return how many bytes may be filled on each data node, by what df said there (influxdb_rebalance_disk)."""
+    """Return the usable bytes of each data node, from the output of df (influxdb_rebalance_disk)."""
     known = members_of(cluster, hosts, hostvars)
     found = {}
     for member in cluster["members"]:
         if member["kind"] != DATA:
             continue
         host = known.get(member["address"])
-        said = (
+        df = (
             hostvars[host].get("influxdb_rebalance_disk", {})
             if host
             else {"stderr": "no host of the inventory has its name"}
         )
-        if said.get("rc") != 0:
+        if df.get("rc") != 0:
             raise FleetError(
-                f"The free disk space of {member['address']} is unknown: {said.get('stderr') or 'it could not be queried'}",
+                f"The free disk space of {member['address']} is unknown: {df.get('stderr') or 'it could not be queried'}",
                 "every data node in the inventory, and its data in influxdb_rebalance_data_dir",
-                "correct that",
+                "add the node to the inventory, or set that variable",
             )
-        free = int(said["stdout_lines"][-1].split()[-3])
+        free = int(df["stdout_lines"][-1].split()[-3])
         found[member["address"]] = int(free * 1024 * FILLED)
     return found
 
 
 def planned(result: Facts) -> list[str]:
-    """Return the plan, a line for each shard, and what each data node will have."""
-    closed = f"close {plural(len(result['truncated']), 'current shard')}, so that new points go to all data nodes"
+    """Return the plan, one line per shard, and the resulting size of each data node."""
+    closed = f"truncate {plural(len(result['truncated']), 'current shard')}, so that new points go to all data nodes"
     steps = ([closed] if result["truncated"] else []) + [_line(step) for step in result["plan"]]
-    return [*(steps or ["nothing is to be done"]), *_held(result)]
+    return [*(steps or ["nothing to do"]), *_node_sizes(result)]
 
 
 def _line(step: Facts) -> str:
@@ -85,7 +85,7 @@ def _line(step: Facts) -> str:
 
 
 def outcome(result: Facts) -> list[str]:
-    """Return what is left to be done, and what each data node has without that."""
+    """Return the remaining steps, the comparison result and the size of each data node."""
     lines = []
     if result["left"]:
         weight = size(_bytes(result["left"]))
@@ -102,10 +102,10 @@ def outcome(result: Facts) -> list[str]:
     if record := result.get("comparison"):
         gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])
         lines.append(f"{record['sentence']}: no differences.{gaps}")
-    return [*lines, *_held(result)]
+    return [*lines, *_node_sizes(result)]
 
 
-def _held(result: Facts) -> list[str]:
+def _node_sizes(result: Facts) -> list[str]:
     return [f"{node}: {size(held)}" for node, held in sorted(result["data_nodes"].items())]
 
 

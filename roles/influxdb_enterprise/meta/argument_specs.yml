@@ -17,7 +17,7 @@ argument_specs:
       influxdb_enterprise_config_path:
         description: Path of the configuration on the node.
         type: str
-        default: What the service says, else the packaged one
+        default: The path that the service uses, else the packaged one
       influxdb_enterprise_host:
         description: Name or address of the node itself, as seen from O(influxdb_enterprise_delegate). Never a load balancer's.
         type: str

@@ -12,7 +12,7 @@
   when: __influxdb_enterprise_blockers | length > 0
   vars:
     __influxdb_enterprise_found: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('preflight', fleet_plan_node.to,
-      __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, influxdb_enterprise_offer)
+      __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, fleet_packages.new)
       + influxdb_enterprise_peer_findings }}"
     __influxdb_enterprise_blockers: "{{ __influxdb_enterprise_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
 

@@ -30,7 +30,6 @@
       influxdb_enterprise_served_config, influxdb_enterprise_address, __influxdb_enterprise_node_info.files[influxdb_enterprise_out_file])
       | dbfleet.upgrade.influxdb_enterprise('in_cluster', {}, [inventory_hostname, influxdb_enterprise_address]) }}"
     influxdb_enterprise_peers: []
-    influxdb_enterprise_offer: "{{ fleet_packages.new }}"
 
 - name: Find the members outside this run
   ansible.builtin.include_tasks: find_peers.yml
@@ -47,8 +46,8 @@
     influxdb_uses_snapshot: false
     fleet_unprotected_conffiles: "{{ __influxdb_enterprise_node_info.node.unprotected_conffiles }}"
     fleet_kept: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('kept') }}"
-    fleet_node: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('summary', influxdb_enterprise_offer, fleet_cluster, fleet_rank | int,
-      hostvars['localhost'].fleet_run.direction) }}"
+    fleet_node: "{{ __influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('summary', fleet_packages.new, fleet_cluster, fleet_rank | int,
+      __influxdb_enterprise_direction) }}"
   vars:
     __influxdb_enterprise_node: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('in_cluster', __influxdb_enterprise_cluster,
       [inventory_hostname, influxdb_enterprise_address]) }}"

@@ -11,4 +11,4 @@
 - name: Record the index findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('index_findings',
-      __influxdb_enterprise_indexes, fleet_target_version, hostvars['localhost'].fleet_run.direction)) }}"
+      __influxdb_enterprise_indexes, fleet_target_version, __influxdb_enterprise_direction)) }}"

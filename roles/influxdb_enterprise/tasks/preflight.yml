@@ -1,7 +1,7 @@
 ---
 # Recovery must not depend on the health of other nodes.
 - name: Check the node and its cluster
-  when: hostvars['localhost'].fleet_run.direction != 'recover'
+  when: __influxdb_enterprise_direction != 'recover'
   block:
     - name: Query the hinted handoff queues
       ansible.builtin.include_tasks: query_handoff.yml
@@ -9,13 +9,15 @@
     - name: Record the findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('preflight', fleet_target_version,
-          __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, influxdb_enterprise_offer)
-          + influxdb_enterprise_peer_findings }}"
+          __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, fleet_packages.new)
+          + influxdb_enterprise_peer_findings
+          + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('against_the_way_back')
+          if __influxdb_enterprise_direction == 'rollback' else []) }}"
 
 - name: Check the inventory entries of a host with both nodes
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('instance_findings',
-      influxdb_enterprise_inventory, hostvars, fleet_target_version, hostvars['localhost'].fleet_run.direction, fleet_instance)) }}"
+      influxdb_enterprise_inventory, hostvars, fleet_target_version, __influxdb_enterprise_direction, fleet_instance)) }}"
   when: influxdb_enterprise_node.combined
   vars:
     # Hides the inventory's value, but not an extra variable.
@@ -28,8 +30,8 @@
 - name: Check that the node can be drained
   when:
     - influxdb_enterprise_node_balancers | length > 0
-    - hostvars['localhost'].fleet_run.direction != 'recover'
-    - hostvars['localhost'].fleet_run.direction == 'rollback'
+    - __influxdb_enterprise_direction != 'recover'
+    - __influxdb_enterprise_direction == 'rollback'
       or not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
   block:
     - name: Query the load balancers
@@ -40,16 +42,11 @@
         fleet_findings: "{{ fleet_findings + (__influxdb_enterprise_balancers.results | dbfleet.upgrade.influxdb_enterprise('of_balancers',
           influxdb_enterprise_nodes[1:])) }}"
 
-- name: Record the rollback blockers
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('against_the_way_back')) }}"
-  when: hostvars['localhost'].fleet_run.direction == 'rollback'
-
 - name: Check an unverified earlier change
   ansible.builtin.include_tasks: check_unverified.yml
   when:
     - influxdb_enterprise_node.kind == 'data'
-    - hostvars['localhost'].fleet_run.direction == 'upgrade'
+    - __influxdb_enterprise_direction == 'upgrade'
     - influxdb_enterprise_nodes | dbfleet.upgrade.influxdb_enterprise('started_uniform')
     - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
     - "'error' not in fleet_findings | map(attribute='severity')"
@@ -57,7 +54,7 @@
 
 - name: Check for the upgrade
   when:
-    - hostvars['localhost'].fleet_run.direction == 'upgrade'
+    - __influxdb_enterprise_direction == 'upgrade'
     - influxdb_enterprise_node.resume is none
     - not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
   block:
@@ -81,24 +78,19 @@
       register: __influxdb_enterprise_key
       when: influxdb_enterprise_node.settings.http.https
 
-    - name: Record the rollback package and private key findings
+    - name: Check that the cluster can be backed up
+      ansible.builtin.include_tasks: backup_cluster.yml
+      when: influxdb_enterprise_backs_up
+      vars:
+        influxdb_enterprise_data_dir: "{{ fleet_state_dir }}/backup/data"
+
+    - name: Record the rollback package, private key and backup findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ fleet_findings + (__influxdb_enterprise_former | dbfleet.upgrade.influxdb_enterprise('of_way_back'))
-          + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('of_key', fleet_target_version, __influxdb_enterprise_key)) }}"
+          + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('of_key', fleet_target_version, __influxdb_enterprise_key))
+          + (__influxdb_enterprise_data | dbfleet.upgrade.influxdb_enterprise('of_backup') if influxdb_enterprise_backs_up else []) }}"
       vars:
         __influxdb_enterprise_former: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_enterprise_rollback_source }}"
-
-    - name: Check whether the cluster can be backed up
-      when: influxdb_enterprise_backs_up
-      block:
-        - name: Run the backup in check mode
-          ansible.builtin.include_tasks: backup_cluster.yml
-          vars:
-            influxdb_enterprise_data_dir: "{{ fleet_state_dir }}/backup/data"
-
-        - name: Record the backup findings
-          ansible.builtin.set_fact:
-            fleet_findings: "{{ fleet_findings + (__influxdb_enterprise_data | dbfleet.upgrade.influxdb_enterprise('of_backup')) }}"
 
     - name: Check that the new version can be installed
       ansible.builtin.include_role:
@@ -106,7 +98,7 @@
         tasks_from: installable
         rolespec_validate: false
       vars:
-        fleet_offer: "{{ influxdb_enterprise_offer }}"
+        fleet_offer: "{{ fleet_packages.new }}"
 
     - name: Check the data of a data node
       ansible.builtin.include_tasks: data_node_step.yml

@@ -21,7 +21,7 @@
     fleet_change:
       name: "{{ influxdb_enterprise_node.package.name }}"
       from: "{{ influxdb_enterprise_node.version }}"
-      sha256: "{{ influxdb_enterprise_offer.sha256 | default('') }}"
+      sha256: "{{ fleet_packages.new.sha256 | default('') }}"
 
 # Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline.
 - name: Copy configuration, unit and environment files and the metadata directory

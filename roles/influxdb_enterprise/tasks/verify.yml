@@ -5,7 +5,7 @@
 # One response may show an outdated version. During recovery, other nodes may still be down.
 - name: Wait for a node that is drained or not reported as healthy
   ansible.builtin.include_tasks: wait_for_rejoin.yml
-  when: influxdb_enterprise_node.out | length > 0 or (hostvars['localhost'].fleet_run.direction != 'recover' and __influxdb_enterprise_problem | length > 0)
+  when: influxdb_enterprise_node.out | length > 0 or (__influxdb_enterprise_direction != 'recover' and __influxdb_enterprise_problem | length > 0)
 
 - name: Record the verdict of an unverified earlier change
   ansible.builtin.include_role:

@@ -11,6 +11,7 @@ influxdb_enterprise_kinds:
     service: "{{ influxdb_enterprise_service or 'influxdb' }}"
 influxdb_enterprise_packaged_configs: [/etc/influxdb/influxdb-meta.conf, /etc/influxdb/influxdb.conf]
 
+__influxdb_enterprise_direction: "{{ hostvars['localhost'].fleet_run.direction }}"
 influxdb_enterprise_address: "{{ influxdb_enterprise_host or hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
 influxdb_enterprise_served_config: "{{ influxdb_enterprise_config_path or (influxdb_enterprise_inspection
   | dbfleet.upgrade.influxdb_enterprise('config_path')) }}"
@@ -29,7 +30,7 @@ influxdb_enterprise_state: drain
 influxdb_enterprise_check_only: true
 # A failed or interrupted node is already drained. If all nodes change at once, none can take over the requests.
 influxdb_enterprise_drains: "{{ influxdb_enterprise_node_balancers | length > 0 and not influxdb_enterprise_at_once and not fleet_failure
-  and hostvars['localhost'].fleet_run.direction != 'recover' }}"
+  and __influxdb_enterprise_direction != 'recover' }}"
 
 # The cluster's nodes in this run, this one first.
 influxdb_enterprise_nodes: "{{ influxdb_enterprise_hosts | dbfleet.upgrade.influxdb_enterprise('nodes', hostvars) }}"
@@ -40,7 +41,7 @@ influxdb_enterprise_members: "{{ influxdb_enterprise_nodes + influxdb_enterprise
 influxdb_enterprise_candidates: "{{ influxdb_enterprise_inventory
   | dbfleet.upgrade.influxdb_enterprise('candidates', hostvars, influxdb_enterprise_hosts, influxdb_enterprise_meta_port | int) }}"
 influxdb_enterprise_peer_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('peer_findings', __influxdb_enterprise_cluster,
-  influxdb_enterprise_peers, fleet_target_version, hostvars['localhost'].fleet_run.direction, influxdb_enterprise_backup) }}"
+  influxdb_enterprise_peers, fleet_target_version, __influxdb_enterprise_direction, influxdb_enterprise_backup) }}"
 
 # Why the last query does not show a healthy cluster with this node on the wanted version; empty if it does.
 __influxdb_enterprise_problem: "{{ __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('not_settled', influxdb_enterprise_node,

@@ -282,7 +282,7 @@ def test_service_of_runit(tmp_path, status, pid):
     assert service_info.service("cloudant", "sysv", [PROCESS], Runner(), str(tmp_path))["enabled"] is False
 
 
-def test_a_folder_that_runit_does_not_supervise_is_no_service(tmp_path):
+def test_a_directory_that_runit_does_not_supervise_is_no_service(tmp_path):
     put(tmp_path, "/etc/sv/influxdb/run", "")
     answers = {"systemctl": Result(0, UNIT, "")}
     assert service_info.service("influxdb", "systemd", [], Runner(**answers), str(tmp_path))["manager"] == "systemd"
@@ -307,7 +307,7 @@ def test_state_of_a_node_never_touched(tmp_path):
     assert run_state.state(str(tmp_path / "none")) == expected
 
 
-def test_state_tells_what_is_there(tmp_path):
+def test_state_reports_what_is_there(tmp_path):
     folder = str(tmp_path)
     put(folder, "swap.json", '{"id": "s1", "state": "failed", "step": "start", "finished": true, "kept": []}')
     put(folder, "swap.lock")
@@ -339,7 +339,7 @@ def test_state_tells_what_is_there(tmp_path):
         ({"swap/before.json", "fingerprint.json", "accepted.json"}, False),
     ],
 )
-def test_a_change_is_unproved_until_its_fingerprint_is_met_or_given_up(tmp_path, there, is_unverified):
+def test_a_change_is_unverified_until_its_fingerprint_matches_or_the_loss_is_accepted(tmp_path, there, is_unverified):
     for name in there:
         for folder in ("b1", "b1~20261121T000000Z-1"):
             put(tmp_path, "backup/{0}/{1}".format(folder, name))
@@ -356,7 +356,7 @@ def test_a_change_is_unproved_until_its_fingerprint_is_met_or_given_up(tmp_path,
         ("{torn", None),
     ],
 )
-def test_how_far_an_installer_came(tmp_path, content, found):
+def test_installer_progress(tmp_path, content, found):
     put(tmp_path, "installer.json", content)
     assert run_state.state(str(tmp_path))["installation"] == found
 
@@ -386,7 +386,7 @@ def test_a_running_swap_is_waited_for(tmp_path, ends_after, seconds, slept):
     assert pauses == [0.5] * slept
 
 
-def test_disk_of_a_folder_that_is_not_there_yet(tmp_path):
+def test_disk_of_a_directory_that_is_not_there_yet(tmp_path):
     found = run_state.disk(str(tmp_path / "a" / "b"))
     assert 0 < found["free"] <= found["total"] == run_state.disk(str(tmp_path))["total"]
 
@@ -426,7 +426,7 @@ def test_notes_of_runs_are_returned_as_they_are(tmp_path):
     assert texts[0] == note and "pw" not in texts[1] and "abc" not in texts[1]
 
 
-def test_a_file_that_is_not_there_is_told(tmp_path):
+def test_a_file_that_is_not_there_is_reported(tmp_path):
     assert "No such file" in nodes.file(str(tmp_path / "none"))["msg"]
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A backup of a cluster is full, whole, and made once."""
+"""Full cluster backups and their verification."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -46,7 +46,7 @@ def refusal(cluster, dest, **params):
     return caught.value
 
 
-def test_a_backup_is_made_and_proved_once(dest):
+def test_a_backup_is_made_and_verified_once(dest):
     cluster = Cluster(WRITTEN)
     made = make(cluster, dest)
     assert made == {
@@ -65,7 +65,7 @@ def test_a_backup_is_made_and_proved_once(dest):
     assert len(cluster.ran) == 1
 
 
-def test_a_disk_without_room_for_one_copy_of_each_shard_is_refused(dest, monkeypatch):
+def test_a_disk_without_disk_space_for_one_replica_of_each_shard_is_refused(dest, monkeypatch):
     cluster = Cluster([shard(1, "metrics", "keep", size=3 << 30), shard(2, "metrics", "keep", size=None)])
     monkeypatch.setattr(backups, "free_space", lambda path: {"free": (3 << 30) + backups.SPARE - 1})
     for check_mode in (True, False):
@@ -78,14 +78,14 @@ def test_a_disk_without_room_for_one_copy_of_each_shard_is_refused(dest, monkeyp
 
 
 @pytest.mark.parametrize("release, options", [("1.1", []), ("1.2", ["-full"]), ("1.8", ["-strategy", "full"])])
-def test_each_release_is_told_to_make_a_full_one(dest, release, options):
+def test_each_version_gets_its_full_backup_option(dest, release, options):
     cluster = Cluster(WRITTEN, release)
     assert make(cluster, dest)["strategy"] == " ".join(options)
     assert cluster.ran == [["/usr/bin/influxd-ctl", "-bind", "localhost:8091", "backup"] + options + [dest]]
 
 
 @pytest.mark.parametrize("validate, options", [(True, ["-bind-tls"]), (False, ["-bind-tls", "-k"])])
-def test_meta_nodes_may_speak_https(dest, validate, options):
+def test_meta_nodes_may_use_https(dest, validate, options):
     cluster = Cluster(WRITTEN)
     make(cluster, dest, host="::1", ssl=True, validate_certs=validate)
     assert cluster.ran[0][1:-4] == ["-bind", "[::1]:8091"] + options
@@ -120,7 +120,7 @@ def test_without_a_leader_a_cluster_looks_empty(dest):
     assert refusal(cluster, dest).facts["reason"] == "no-leader"
 
 
-def test_what_a_backup_that_was_cut_off_left_is_removed(dest):
+def test_an_interrupted_backup_is_replaced(dest):
     cluster = Cluster(WRITTEN)
     cluster.result = Result(1, "Backing up meta data... Error.\n", "backup: operation exited with error: connection refused\n")
     assert "backup: operation exited with error: connection refused" in str(refusal(cluster, dest))
@@ -139,7 +139,7 @@ def test_another_backup_is_never_added_to(dest):
     assert sorted(os.listdir(dest)) == sorted(os.listdir(PORTABLE))
 
 
-def test_a_program_that_does_nothing_and_ends_well_is_told(dest):
+def test_exit_code_0_without_an_effect_fails(dest):
     cluster = Cluster(WRITTEN)
     cluster.does, cluster.result = False, Result(0, "", "flag provided but not defined: -strategy\nUsage: influxd-ctl backup\n")
     assert "left no backup: flag provided but not defined: -strategy" in str(refusal(cluster, dest))
@@ -218,7 +218,7 @@ def test_a_shard_that_was_never_written_may_be_sent_as_nothing(dest):
     assert make(None, dest, verify_only=True)["shards"] == 8
 
 
-def test_a_proved_backup_that_changed_is_not_replaced(dest):
+def test_a_verified_backup_that_changed_is_not_replaced(dest):
     cluster = Cluster(WRITTEN)
     make(cluster, dest)
     cut(".s4.tar.gz", 200)(dest)

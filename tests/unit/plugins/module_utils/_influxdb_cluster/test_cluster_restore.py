@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A proved backup is restored into an empty cluster, once, and whole."""
+"""Restoring a verified backup into an empty cluster."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -62,7 +62,7 @@ def test_a_backup_is_restored_once(folder):
 
 
 @pytest.mark.parametrize("release, options", [("1.1", []), ("1.2", ["-full"]), ("1.8", ["-full"])])
-def test_each_release_is_told_to_restore_a_full_backup(folder, release, options):
+def test_each_version_gets_its_full_restore_option(folder, release, options):
     cluster = Cluster(release=release)
     put(cluster, folder)
     assert cluster.ran == [["/usr/bin/influxd-ctl", "-bind", "localhost:8091", "restore"] + options + [os.path.join(folder, MANIFEST)]]
@@ -106,7 +106,7 @@ def test_a_password_is_never_given_on_a_command_line(folder):
     assert "-pwd PASSWORD restore -full " + os.path.join(folder, MANIFEST) in told
 
 
-def test_a_backup_that_is_not_whole_is_refused(folder, tmp_path):
+def test_a_backup_that_is_damaged_is_refused(folder, tmp_path):
     refused("no-backup", Cluster(), str(tmp_path))
     os.remove(os.path.join(folder, STAMP + ".s4.tar.gz"))
     assert ".s4.tar.gz is not a valid backup" in refused(None, Cluster(), folder)
@@ -119,14 +119,14 @@ def failure(cluster, folder):
     return str(caught.value)
 
 
-def test_a_failure_is_told(folder):
+def test_a_failure_is_reported(folder):
     cluster = Cluster()
     cluster.does = False
     cluster.result = Result(1, "", "restore: operation exited with error: problem setting snapshot: database already exists\n")
     assert "database already exists" in failure(cluster, folder)
 
 
-def test_a_program_that_does_nothing_and_ends_well_is_told(folder):
+def test_exit_code_0_without_an_effect_fails(folder):
     cluster = Cluster()
     cluster.does = False
     assert "9 of 9 shards are not in the cluster: app.autogen from 2026-11-05T00:00:00Z" in failure(cluster, folder)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queues of hinted handoff, as data nodes tell of them in their statistics."""
+"""Reading hinted handoff queues from the data nodes' statistics."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -49,7 +49,7 @@ def read(first, second, **params):
     return found, slept
 
 
-def test_drained_means_that_three_looks_found_nothing():
+def test_drained_needs_three_empty_polls():
     found, slept = read(DataNode(stats(4)), DataNode(stats(0, n4s1=0)))
     assert found == {
         "drained": True,
@@ -59,22 +59,22 @@ def test_drained_means_that_three_looks_found_nothing():
     assert slept == [10.0, 10.0]
 
 
-def test_what_is_kept_ends_the_look_at_once():
+def test_a_queued_write_ends_the_polling():
     found, slept = read(DataNode(stats(4, n5s1=160, n5s2=20, n6s2=1)), DataNode(stats(0)))
     assert (found["drained"], found["bytes"], slept) == (False, 181, [])
     assert found["data_nodes"][0]["queues"] == {"5": 180, "6": 1}
 
 
-def test_a_later_look_counts_as_the_first_does():
+def test_a_queue_in_a_later_poll_counts():
     found, slept = read(DataNode(stats(4)), DataNode(stats(0), stats(0), stats(0, n4s9=8)))
     assert (found["drained"], len(slept)) == (False, 2)
 
 
-def test_points_that_are_put_aside_meanwhile_are_not_drained_though_they_were_sent_already():
+def test_points_queued_between_polls_count():
     assert not read(DataNode(stats(4), stats(5)), DataNode(stats(0)))[0]["drained"]
 
 
-def test_a_data_node_that_was_restarted_counts_anew():
+def test_a_data_node_that_was_restarted_resets_its_counter():
     assert read(DataNode(stats(4), stats(0)), DataNode(stats(0)))[0]["drained"]
 
 
@@ -89,7 +89,7 @@ def test_a_server_without_a_cluster_is_no_data_node():
         read(DataNode(alone), DataNode(alone))
 
 
-def test_nobody_to_ask_is_no_answer():
+def test_an_empty_node_list_is_refused():
     with pytest.raises(FleetError, match="data_nodes is empty"):
         read(None, None, data_nodes=[])
 

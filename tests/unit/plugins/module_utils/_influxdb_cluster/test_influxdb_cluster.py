@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A cluster as its meta nodes tell of it, by what genuine ones answered."""
+"""Reading a cluster, from responses recorded on real meta nodes."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -104,7 +104,7 @@ def ids(found):
     return [problem["id"] for problem in found["problems"]]
 
 
-def test_the_leader_tells_members_and_shards(cluster):
+def test_the_leader_reports_members_and_shards(cluster):
     found = cluster.read()
     assert found["leader"] == "127.20.0.2:8089"
     assert [(member["id"], member["kind"], member["address"]) for member in found["members"]] == [
@@ -120,7 +120,7 @@ def test_the_leader_tells_members_and_shards(cluster):
     assert found["problems"] == []
 
 
-def test_a_shard_names_its_copies(cluster):
+def test_a_shard_names_its_replicas(cluster):
     cluster.shards[0]["truncated-at"] = "2026-11-21T02:17:14.270417111Z"
     [shard] = [shard for shard in cluster.read()["shards"] if shard["id"] == 10]
     owners = shard.pop("owners")
@@ -149,7 +149,7 @@ def test_shards_are_left_out_on_demand(cluster):
     assert "shards" not in cluster.read(shards=False)
 
 
-def test_numbers_of_enterprise_are_texts_and_its_releases_are_written_in_two_ways(cluster):
+def test_enterprise_ids_and_versions_are_normalized(cluster):
     member = cluster.answers[LEADER]["/show-cluster"]["data"][0]
     member.update(id="4", version="1.2.4_c1.2.5")
     for shard in cluster.shards:
@@ -173,14 +173,14 @@ def test_a_follower_is_not_taken_for_the_leader(cluster):
     assert caught.value.facts["reason"] == "no-leader"
 
 
-def test_nobody_answers(cluster):
+def test_no_meta_node_responds(cluster):
     cluster.answers = {}
     with pytest.raises(FleetError, match="Connection refused") as caught:
         cluster.read()
     assert caught.value.facts["reason"] == "unreachable"
 
 
-def test_a_member_that_was_forgotten_for_a_moment_is_none_that_is_down(cluster):
+def test_a_briefly_missing_version_is_retried(cluster):
     member = cluster.answers[LEADER]["/show-cluster"]["data"][0]
     version, slept = member["version"], []
 
@@ -199,7 +199,7 @@ def test_a_member_that_was_forgotten_for_a_moment_is_none_that_is_down(cluster):
 
 def test_a_data_node_is_no_meta_node(cluster):
     cluster.answers = {LEADER: {"/status": Response("404 page not found", 404)}}
-    with pytest.raises(FleetError, match="answers 404"):
+    with pytest.raises(FleetError, match="returned 404"):
         cluster.read([LEADER])
     cluster.answers = {LEADER: {"/status": {"status": "ok"}}}
     with pytest.raises(FleetError, match="those of a meta node"):
@@ -224,7 +224,7 @@ def test_meta_nodes_of_raft_and_of_the_metadata_are_compared(cluster):
     assert (problem["id"], problem["members"]) == ("peers-differ", ["127.20.0.3:8089"])
 
 
-def test_a_data_node_that_is_down_tells_no_release(cluster):
+def test_a_data_node_that_is_down_reports_no_version(cluster):
     cluster.answers[LEADER]["/show-cluster"] = RECORDED["member_down"]
     found = cluster.read()
     assert {member["version"] for member in found["members"]} == {None, "1.8.11-c1.2.0"}
@@ -232,7 +232,7 @@ def test_a_data_node_that_is_down_tells_no_release(cluster):
     assert (problem["id"], problem["members"]) == ("member-silent", ["127.20.1.2:8088"])
 
 
-def test_shards_with_too_few_copies(cluster):
+def test_shards_with_too_few_replicas(cluster):
     shard, unowned = cluster.shards[:2]
     del shard["owners"][1:]
     found = cluster.read()
@@ -243,7 +243,7 @@ def test_shards_with_too_few_copies(cluster):
     assert ids(cluster.read()) == ["shard-copies-missing", "shard-copy-single", "shard-unowned"]
 
 
-def test_statistics_of_the_nodes_have_one_copy(cluster):
+def test_statistics_of_the_nodes_have_one_replica(cluster):
     cluster.shards[0].update({"database": "_internal", "replica-n": 1})
     del cluster.shards[0]["owners"][1:]
     assert cluster.read()["problems"] == []

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A meta node is asked without the library requests."""
+"""Querying a meta node without the library requests."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -44,7 +44,7 @@ def server():
     server.server_close()
 
 
-def test_it_answers_or_wants_a_password(server):
+def test_responses_and_authentication_errors(server):
     meta = local_meta_node({"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400})
     server.answers = {"/status": (200, {"raftAddr": "meta1:8089", "leader": "", "peers": None})}
     assert meta.status() == {"raft_address": "meta1:8089", "leader": None, "peers": [], "version": None}

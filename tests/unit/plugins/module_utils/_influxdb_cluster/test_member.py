@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Members are added and removed, and the meta nodes tell lies about it, as genuine ones do."""
+"""Membership changes, with the misleading responses that real meta nodes give."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -92,17 +92,17 @@ def test_a_node_that_cannot_be_inspected_is_added_only_by_force():
     assert change(Leader([META]), nodes=Nodes(down=["data1:8088"]), force=True)[0]["changed"]
 
 
-def test_names_of_hosts_have_no_capitals():
+def test_host_names_are_case_insensitive():
     assert not change(Leader([META, DATA]), address="Data1:8088")[0]["changed"]
 
 
-def test_what_is_said_to_be_done_is_waited_for():
+def test_an_accepted_change_is_awaited():
     assert change(Leader([META], late=3))[1] == 3
     with pytest.raises(FleetError, match="the metadata does not show it"):
         change(Leader([META], does=False))
 
 
-def test_a_failure_is_told():
+def test_a_failure_is_reported():
     with pytest.raises(FleetError, match="connection refused"):
         change(Leader([META], does=False, fails=DOWN))
 
@@ -111,7 +111,7 @@ def test_a_removal_that_failed_may_have_removed_the_member():
     assert change(Leader([META, DATA], fails=DOWN), state="absent")[0] == {"changed": True, "member": None}
 
 
-def test_the_last_copy_of_a_shard_keeps_a_data_node():
+def test_the_last_replica_of_a_shard_keeps_a_data_node():
     leader = Leader([META, DATA], [SHARED, ALONE])
     for options in ({}, {"force": True}, {"check_mode": True}):
         with pytest.raises(FleetError, match="only readable replica of shards 2, in metrics") as caught:
@@ -137,9 +137,9 @@ def test_a_meta_node_leaves_by_itself_while_it_is_up():
     assert leader.asked == [("remove", "meta1:8091", False)]
 
 
-def test_a_meta_node_that_is_not_asked_cannot_leave():
+def test_a_meta_node_that_is_not_queried_cannot_leave():
     other = dict(META, id=3, address="meta3:8091", tcp_address="meta3:8089")
-    with pytest.raises(FleetError, match="name all of them"):
+    with pytest.raises(FleetError, match="list all meta nodes"):
         change(Leader([META, other]), kind="meta", address="meta3:8091", state="absent")
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The shards of a cluster are spread over its data nodes, and no point is lost by it, whatever happens meanwhile."""
+"""Rebalancing loses no point under concurrent changes and failures."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -124,7 +124,7 @@ def cluster():
     return Cluster()
 
 
-def test_a_shard_gets_its_copies_on_the_emptiest_data_nodes(cluster):
+def test_a_shard_gets_its_replicas_on_the_emptiest_data_nodes(cluster):
     cluster.shard(5 * GB, [1, 2])
     cluster.shard(3 * GB, [1])
     cluster.shard(1 * GB, [1], replicas=3)
@@ -170,14 +170,14 @@ def test_a_data_node_without_shards_takes_part_from_now_on(cluster):
     assert cluster.run()["truncated"] == [1]
 
 
-def test_current_shards_stay_open_where_nothing_is_won(cluster):
+def test_current_shards_stay_open_if_truncation_would_not_help(cluster):
     cluster.shard(1 * GB, [1, 2], end="2026-12-21T00:00:00Z")
     cluster.shard(1 * GB, [2, 3], end="2026-12-21T00:00:00Z")
     assert not cluster.run()["changed"]
     assert cluster.truncations == 0
 
 
-def test_a_full_data_node_gives_to_an_empty_one_only_if_that_is_asked_for(cluster):
+def test_shards_are_moved_only_on_request(cluster):
     for _shard in range(9):
         cluster.shard(1 * GB, [1], replicas=1)
     assert not cluster.run()["changed"]
@@ -187,7 +187,7 @@ def test_a_full_data_node_gives_to_an_empty_one_only_if_that_is_asked_for(cluste
     assert not cluster.run(remove=True)["changed"]
 
 
-def test_a_surplus_copy_goes_where_another_one_is_like_it(cluster):
+def test_a_surplus_replica_is_removed_if_another_is_equal(cluster):
     cluster.shard(2 * GB, [1, 2, 3])
     cluster.shard(2 * GB, [1, 2, 3])["copies"].update({"data1:8088": (5, "then"), "data2:8088": (6, "then")})
     assert cluster.run()["plan"] == []
@@ -195,7 +195,7 @@ def test_a_surplus_copy_goes_where_another_one_is_like_it(cluster):
     assert [len(owners) for owners in cluster.owners()] == [2, 3]
 
 
-def test_the_last_copy_stays_though_others_remove_shards_too(cluster):
+def test_the_last_replica_stays_though_others_remove_shards_too(cluster):
     def remove_another(_row, _destination):
         del cluster.rows[0]["copies"]["data2:8088"]
         cluster.while_copying = lambda row, destination: None
@@ -221,19 +221,19 @@ def test_what_is_written_during_the_copy_is_not_missing_in_it(cluster):
     assert set(cluster.rows[0]["copies"].values()) == {(GB + 1, "now")}
 
 
-def test_a_copy_that_is_cut_off_again_and_again_ends_the_run(cluster):
+def test_a_copy_that_is_interrupted_again_and_again_ends_the_run(cluster):
     def cut_off(row, destination):
         row["copies"][destination] = (5, "then")
 
     cluster.shard(1 * GB, [1])
     cluster.while_copying = cut_off
-    with pytest.raises(FleetError, match="The copy of shard 1 on data2:8088 has 5 bytes") as caught:
+    with pytest.raises(FleetError, match="The new replica of shard 1 on data2:8088 has 5 bytes") as caught:
         cluster.run()
     assert caught.value.facts["reason"] == "copy-differs"
     assert cluster.owners() == [[1]]
 
 
-def test_a_copy_that_fails_leaves_the_others_proved(cluster):
+def test_a_copy_that_fails_leaves_the_others_verified(cluster):
     def fail_once(row, destination):
         if row["id"] == 2:
             del row["copies"][destination]
@@ -248,7 +248,7 @@ def test_a_copy_that_fails_leaves_the_others_proved(cluster):
     assert cluster.removed == [(1, "data2:8088")]
 
 
-def test_a_run_that_was_ended_is_gone_on_with(cluster):
+def test_an_interrupted_run_is_resumed(cluster):
     for _shard in range(20):
         cluster.shard(1 * GB, [1, 2], replicas=1)
         cluster.shard(1 * GB, [1])
@@ -267,7 +267,7 @@ def test_a_run_that_was_ended_is_gone_on_with(cluster):
 
 
 @pytest.mark.parametrize("release, words", [(None, "report no version: data3"), ("1.8.10-c1.1.2", "several versions")])
-def test_a_cluster_that_is_not_whole_is_left_alone(cluster, release, words):
+def test_a_cluster_that_is_unhealthy_is_left_alone(cluster, release, words):
     cluster.shard(1 * GB, [1])
     cluster.releases["data3:8088"] = release
     with pytest.raises(FleetError, match=words) as caught:
@@ -275,7 +275,7 @@ def test_a_cluster_that_is_not_whole_is_left_alone(cluster, release, words):
     assert (caught.value.facts["reason"], cluster.copied) == ("cluster", [])
 
 
-def test_no_data_node_gets_more_than_it_has_room_for(cluster):
+def test_no_data_node_gets_more_than_it_has_disk_space_for(cluster):
     for _shard in range(4):
         cluster.shard(1 * GB, [1])
     found = cluster.run(room={"data1:8088": 0, "data2:8088": 2 * GB, "data3:8088": 1 * GB})
@@ -299,7 +299,7 @@ def test_a_data_node_that_went_down_just_now_is_noticed(cluster):
 
 def test_a_data_node_that_lost_its_copy_is_named(cluster):
     cluster.shard(1 * GB, [1, 2])["copies"]["data2:8088"] = (None, None)
-    with pytest.raises(FleetError, match="others have copies: 1 of data2:8088") as caught:
+    with pytest.raises(FleetError, match="these shards: 1 of data2:8088") as caught:
         cluster.run()
     assert caught.value.facts["reason"] == "copy-lost"
 
@@ -310,7 +310,7 @@ def test_statistics_of_data_nodes_stay_where_they_are(cluster):
 
 
 @pytest.mark.parametrize("seed", range(60))
-def test_any_cluster_comes_to_rest_with_all_copies_evenly_spread(seed):
+def test_any_cluster_converges_with_all_replicas_evenly_spread(seed):
     chance = random.Random(seed)
     nodes = range(1, chance.randint(2, 6))
     cluster = Cluster(["data{0}:8088".format(number) for number in nodes])

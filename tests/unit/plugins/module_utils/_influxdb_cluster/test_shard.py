@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shards are copied where that harms nothing, and no last copy is removed."""
+"""Copying and truncating shards, and removing replicas."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -116,7 +116,7 @@ def test_what_would_harm_data_is_refused_before_anything_is_done(reason, owners,
     assert leader.asked == []
 
 
-def test_a_copy_of_another_size_is_none_and_does_not_stay():
+def test_a_new_replica_of_the_wrong_size_is_removed():
     leader = Leader(shard(owner("data1")), size=1014)
     refused("copy-differs", leader)
     assert leader.asked == [(7, "data1:8088", "data3:8088"), (7, "data3:8088")]
@@ -150,7 +150,7 @@ def test_current_shards_are_closed_once():
     assert leader.asked == [60]
 
 
-def test_shards_that_stay_open_are_told():
+def test_shards_that_stay_open_are_reported():
     with pytest.raises(FleetError, match="Shards 8 were not truncated"):
         close(Leader(shard(id=8, end="2026-12-21T00:00:00Z"), lazy=True))
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which balancers a data node is taken out of, and what speaks against that."""
+"""Selecting and checking the load balancers to drain."""
 
 from __future__ import annotations
 
@@ -57,12 +57,12 @@ def test_another_server_may_come_back_first(away: dict[str, Any]) -> None:
     assert len(balancers.of_balancers([look(LB1, others_up=())], [NODE])) == 1
 
 
-def test_a_node_leaves_where_it_is_asked_and_another_one_is_there() -> None:
+def test_a_node_is_drained_where_it_is_enabled_and_not_the_last_server() -> None:
     assert balancers.leaving(NODE, [look(LB1), look(LB2, out=True)])["out"] == OUT_OF_LB1
     assert balancers.leaving(NODE, [look(LB1, others_up=())])["out"] == []
 
 
-def test_what_a_run_that_died_took_the_node_out_of_is_not_forgotten() -> None:
+def test_the_drain_list_of_an_interrupted_run_is_kept() -> None:
     node = {**NODE, "out": OUT_OF_LB1}
     assert balancers.leaving(node, [look(LB1, out=True)])["out"] == OUT_OF_LB1
     assert balancers.leaving(node, [look(LB1)])["out"] == OUT_OF_LB1

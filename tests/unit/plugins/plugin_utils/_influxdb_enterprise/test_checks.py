@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What speaks against an upgrade, and when a cluster has taken a node in again."""
+"""Preflight checks and health gates."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def found(
     return [(finding["id"], finding["severity"]) for finding in told]
 
 
-def test_nothing_speaks_against_a_cluster_that_is_whole() -> None:
+def test_a_healthy_cluster_has_no_findings() -> None:
     assert found(node(DATA), cluster()) == []
 
 
@@ -68,11 +68,11 @@ def test_nothing_speaks_against_a_cluster_that_is_whole() -> None:
         ("shard-unowned", "warning"),
     ],
 )
-def test_what_is_wrong_with_the_cluster_is_told(problem: str, severity: str) -> None:
+def test_cluster_problems_become_findings(problem: str, severity: str) -> None:
     assert found(node(DATA), cluster(problem)) == [(problem, severity)]
 
 
-def test_a_cluster_that_cannot_be_asked_is_an_error() -> None:
+def test_a_cluster_that_cannot_be_queried_is_an_error() -> None:
     silent = {"msg": "No leader. What to do: start the others."}
     assert found(node(DATA), silent) == [("cluster-unchecked", "error")]
     change = {"id": "influxdb_enterprise_1_2-1.1.5-1.2.5", "source": "1.1.5", "target": "1.2.5"}
@@ -96,7 +96,7 @@ def test_writes_that_wait_for_another_node_are_an_error() -> None:
         ("1.12.3", "1.12.4", "0644", False),
     ],
 )
-def test_a_key_that_others_can_read_is_an_error_for_releases_that_look(
+def test_a_key_that_others_can_read_is_an_error_for_versions_that_check_it(
     version: str, target: str, mode: str | None, refused: bool
 ) -> None:
     secure = {"version": version, "settings": {"http": {"key": "/etc/ssl/own.pem"}}}
@@ -125,7 +125,7 @@ def test_a_service_that_does_not_run_is_an_error() -> None:
     assert found(node(DATA, service={**SERVICE, "exists": False}), cluster()) == [("service-unknown", "error")]
 
 
-def test_a_change_that_was_cut_off_goes_on_though_its_node_is_away() -> None:
+def test_a_change_that_was_interrupted_resumes_while_its_node_is_down() -> None:
     resume = {"id": "influxdb_cluster-1.1.2-1.2.0", "source": "1.1.2", "target": "1.2.0"}
     cut_off = node(DATA, resume=resume, service={**SERVICE, "active": False})
     away = cluster("member-silent", "shard-copy-single", of="data1:8088")
@@ -155,7 +155,7 @@ def test_a_meta_node_of_enterprise_that_asks_for_a_password_needs_a_secret() -> 
         ("", "1.2.4-c1.2.5", []),
     ],
 )
-def test_what_the_way_back_costs_has_to_be_accepted(change: str, installed: str, expected: list[str]) -> None:
+def test_a_joint_rollback_is_a_blocker(change: str, installed: str, expected: list[str]) -> None:
     state = {"backups": [change] if change else [], "lock": None}
     one = node(META, installed=installed, version=installed.partition("-c")[2], state=state)
     told = checks.against_the_way_back(one)
@@ -173,21 +173,21 @@ def test_what_the_way_back_costs_has_to_be_accepted(change: str, installed: str,
         (cluster("shard-copy-single", members=(META, {**DATA, "version": "1.8.11-c1.2.0"})), ""),
     ],
 )
-def test_a_cluster_has_taken_a_node_in_again_when_all_know_its_release(there: dict[str, Any], words: str) -> None:
+def test_a_node_has_rejoined_when_the_cluster_reports_its_version(there: dict[str, Any], words: str) -> None:
     said = checks.not_settled(there, node(DATA), "1.2.0")
     assert words in said and bool(words) == bool(said)
 
 
-def test_a_node_whose_cluster_could_not_be_asked_before_is_found_in_it() -> None:
+def test_a_node_whose_cluster_could_not_be_queried_before_is_found_in_it() -> None:
     assert checks.not_settled(cluster(), node({}), "1.1.2") == ""
 
 
-def test_meta_nodes_that_have_a_leader_are_enough_where_no_release_is_awaited() -> None:
+def test_meta_nodes_that_have_a_leader_are_enough_where_no_version_is_awaited() -> None:
     assert checks.not_settled(cluster("member-silent"), node(DATA), "") == ""
     assert checks.not_settled({"msg": "No leader"}, node(DATA), "") == "No leader"
 
 
-def test_what_is_kept_for_others_is_waited_for_while_all_members_are_there() -> None:
+def test_hinted_handoff_is_awaited_while_all_members_are_up() -> None:
     assert checks.is_draining({"drained": False}, cluster("shard-copy-single"))
     assert checks.is_draining({"msg": "it does not answer"}, cluster())
     assert not checks.is_draining({"drained": True}, cluster())
@@ -195,7 +195,7 @@ def test_what_is_kept_for_others_is_waited_for_while_all_members_are_there() -> 
     assert not checks.is_draining({"drained": False}, {"msg": "refused"})
 
 
-def test_data_is_counted_when_all_data_nodes_have_one_release() -> None:
+def test_data_is_counted_when_all_data_nodes_have_one_version() -> None:
     assert checks.is_uniform(cluster())
     assert not checks.is_uniform(cluster(members=(DATA, {**DATA, "version": "1.8.11-c1.2.0"})))
     assert not checks.is_uniform(cluster(members=(DATA, {**DATA, "version": None})))

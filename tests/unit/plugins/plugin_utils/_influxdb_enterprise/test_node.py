@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is made of the looks at a host of a cluster of InfluxDB."""
+"""The record of a meta or data node."""
 
 from __future__ import annotations
 
@@ -64,12 +64,12 @@ def known(kind: str, config: str = "", **changes: Any) -> dict[str, Any]:
     return node.configured(found, {"content": base64.b64encode(config.encode())}, "/etc/it.conf", "10.0.0.9", {})
 
 
-def test_the_second_number_names_the_release() -> None:
+def test_the_second_number_names_the_version() -> None:
     found = known("data")
     assert (found["version"], found["installed"]) == ("1.1.2", "1.8.10-c1.1.2")
 
 
-def test_the_balancers_that_a_run_which_died_took_a_node_out_of_are_known() -> None:
+def test_the_drain_marker_is_read() -> None:
     places = [{"stats_url": "http://lb1/stats", "backend": "influxdb"}]
     note = {"content": base64.b64encode(json.dumps({"balancers": places}).encode())}
     found = {**look("data"), "kind": "data"}
@@ -77,7 +77,7 @@ def test_the_balancers_that_a_run_which_died_took_a_node_out_of_are_known() -> N
     assert known("data")["out"] == []
 
 
-def test_a_change_that_was_cut_off_began_with_the_former_release() -> None:
+def test_a_change_that_was_interrupted_began_with_the_former_version() -> None:
     swap = {"id": "influxdb_cluster-1.1.2-1.2.0", "finished": False, "outcome": None}
     found = known("data", state={**STATE, "swap": swap})
     assert found["version"] == "1.1.2"
@@ -94,7 +94,7 @@ def test_a_change_that_was_cut_off_began_with_the_former_release() -> None:
         ("upgrade", None, False, False),
     ],
 )
-def test_a_node_that_was_stopped_to_go_back_and_did_not_is_half_way(
+def test_a_node_stopped_for_a_rollback_is_unfinished(
     phase: str, status: str | None, serves: bool, unfinished: bool
 ) -> None:
     """The service was stopped with all others of the cluster, and the change of the release had not begun."""
@@ -115,7 +115,7 @@ def test_a_node_that_was_stopped_to_go_back_and_did_not_is_half_way(
         ("data", '[http]\nbind-address = ":9086"\nhttps-enabled = true\n', 9086, True),
     ],
 )
-def test_where_a_node_answers_is_in_its_configuration(kind: str, config: str, port: int, https: bool) -> None:
+def test_the_api_address_comes_from_its_configuration(kind: str, config: str, port: int, https: bool) -> None:
     found = known(kind, config)
     assert found["address"] == {"host": "10.0.0.9", "port": port}
     assert node.speaks_https([found], kind) is https
@@ -132,7 +132,7 @@ def test_where_a_node_answers_is_in_its_configuration(kind: str, config: str, po
         ("1.1.1-c1.1.1", "influxdb_enterprise"),
     ],
 )
-def test_the_product_is_found_by_its_release(installed: str, product: str) -> None:
+def test_the_product_is_found_by_its_version(installed: str, product: str) -> None:
     assert node.product({"installed": installed}) == product
 
 
@@ -151,11 +151,11 @@ def test_hosts_and_members_are_matched_by_name(kind: str, names: list[str], memb
     assert (found["member"].get("id"), found["leads"]) == (member, leads)
 
 
-def test_a_cluster_that_cannot_be_asked_has_no_members() -> None:
+def test_a_cluster_that_cannot_be_queried_has_no_members() -> None:
     assert node.in_cluster(known("meta"), {"msg": "no leader"}, ["meta1"])["member"] == {}
 
 
-def test_meta_nodes_come_first_and_their_leader_last_of_them_and_the_way_back_is_the_other_way_round() -> None:
+def test_the_order_is_followers_leader_data_and_a_rollback_reverses_it() -> None:
     hosts = [("meta", "meta1"), ("meta", "meta2"), ("data", "10.0.0.1")]
     nodes = [node.in_cluster(known(kind), CLUSTER, [name]) for kind, name in hosts]
     there = [node.summary(one, {}, "c", 0, "upgrade")["rank"] for one in nodes]
@@ -164,7 +164,7 @@ def test_meta_nodes_come_first_and_their_leader_last_of_them_and_the_way_back_is
     assert back[2] < back[0] < back[1]
 
 
-def test_a_meta_node_proves_who_is_a_member() -> None:
+def test_a_meta_node_verifies_the_member_list() -> None:
     found = node.in_cluster(known("meta"), CLUSTER, ["meta1"])
     assert node.proved(found, CLUSTER)["differences"] == []
     assert node.proved(found, {"members": MEMBERS[:2]})["differences"] == [
@@ -172,7 +172,7 @@ def test_a_meta_node_proves_who_is_a_member() -> None:
     ]
 
 
-def test_only_a_data_node_of_enterprise_has_files_that_an_older_release_misreads() -> None:
+def test_only_a_data_node_of_enterprise_has_files_that_an_older_version_misreads() -> None:
     enterprise = {"upstream": "1.8.10-c1.8.10", "installed": True, "name": "influxdb-data"}
     assert node.left_by_new(known("data", package=enterprise), "1.3.9", "1.8.10") != []
     assert node.left_by_new(known("data"), "1.1.2", "1.2.0") == []
@@ -188,7 +188,7 @@ def test_only_a_data_node_of_enterprise_has_files_that_an_older_release_misreads
         ("1.8.11-c1.2.0", "1.1.2", "1.2.0", False),
     ],
 )
-def test_only_enterprise_1_1_does_not_read_the_metadata_of_later_releases(
+def test_only_enterprise_1_1_does_not_read_the_metadata_of_later_versions(
     installed: str, old: str, new: str, rewritten: bool
 ) -> None:
     assert node.rewrites_metadata({"installed": installed}, old, new) is rewritten
@@ -207,7 +207,7 @@ def test_shards_that_the_meta_nodes_do_not_know_are_moved_away() -> None:
     ]
 
 
-def test_the_last_data_node_counts_for_all_that_are_not_proved() -> None:
+def test_the_last_data_node_verifies_all_unverified_nodes() -> None:
     open_change = {"id": "influxdb_cluster-1.1.2-1.2.0", "since": 1}
     earlier = known("data", state={**STATE, "unproved": [open_change]})
     hostvars = {"a": {"influxdb_enterprise_node": known("data")}, "b": {"influxdb_enterprise_node": earlier}}

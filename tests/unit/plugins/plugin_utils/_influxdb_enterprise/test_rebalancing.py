@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a rebalance is told of a cluster, and what it tells people."""
+"""The arguments and output of a rebalance."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def room(**disk: Any) -> dict[str, int]:
     return rebalancing.room(CLUSTER, ["m", "d"], hostvars)
 
 
-def test_the_meta_nodes_are_those_that_answered() -> None:
+def test_the_meta_nodes_are_those_that_responded() -> None:
     assert rebalancing.meta_nodes(CLUSTER) == [{"host": "10.0.0.1", "port": 8091}]
     assert inventory.speaks_https(CLUSTER)
 
@@ -72,16 +72,16 @@ def test_a_tenth_of_the_free_space_is_left() -> None:
         ({"ansible_host": "elsewhere"}, "no host of the inventory has its name"),
     ],
 )
-def test_a_disk_that_nobody_saw_is_not_filled(disk: dict[str, Any], words: str) -> None:
+def test_unknown_disk_space_is_refused(disk: dict[str, Any], words: str) -> None:
     with pytest.raises(FleetError, match=words):
         room(**disk)
 
 
 def test_the_plan_has_a_line_for_each_shard() -> None:
-    assert rebalancing.planned(RESULT) == ["nothing is to be done", *HELD]
+    assert rebalancing.planned(RESULT) == ["nothing to do", *HELD]
     steps = [STEP, {**STEP, "action": "remove", "destination": None}]
     assert rebalancing.planned({**RESULT, "truncated": [9], "plan": steps}) == [
-        "close 1 current shard, so that new points go to all data nodes",
+        "truncate 1 current shard, so that new points go to all data nodes",
         "copy shard 7 of metrics.autogen, from 2026-12-14, 4.1 GB: data1:8088 to data2:8088",
         "remove shard 7 of metrics.autogen, from 2026-12-14, 4.1 GB: data1:8088",
         *HELD,
