@@ -238,9 +238,12 @@ def test_a_partial_inventory_is_refused_with_the_entries_to_write(cluster, tmp_p
     single.inventory.write_text(yaml.safe_dump({cluster.playbook: group}))
     run = single.run()
     assert run.code != 0 and cluster.versions() == [OLD] * 5
-    assert "combined-host" in run.report["verdict"] and "node-unlisted" in run.report["verdict"]
+    assert "(combined-host, node-unlisted)" in run.report["verdict"]
     entry = f"influx1-data: {{ansible_host: {single.address('influx1')}, fleet_instance: data, fleet_state_dir: /var/lib/dbfleet-data}}"
     assert entry in " ".join(run.text.split())
+    selected = succeeded(single.run("--check", fleet_instance="meta", fleet_state_dir="/var/lib/dbfleet-meta"))
+    assert "-e fleet_instance=data" in " ".join(selected.text.split())
+    assert "influx1-data: {" in (succeeded(single.run(playbook="status")).reports / "status.json").read_text()
 
 
 def test_partial_runs_keep_the_order_and_end_verified(cluster):

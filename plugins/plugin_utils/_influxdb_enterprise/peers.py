@@ -44,8 +44,10 @@ def candidates(
         if not node:
             address = str(facts.get("influxdb_enterprise_host") or facts.get("ansible_host") or host)
             found.append(_peer(META, address, port, https, names=[host.lower(), address.lower()]))
-        elif node["combined"] and any((node["machine"]["hostname"], kind) not in services for kind in (META, DATA)):
-            found.append(_peer(META, node["address"]["host"], port, https, names=node["names"]))
+        elif (node["combined"] or node["runs_both"]) and any(
+            (node["machine"]["hostname"], kind) not in services for kind in (META, DATA)
+        ):
+            found.append(_peer(META, node["address"]["host"], port, https, names=node["names"], in_run=True))
     return found
 
 
@@ -59,6 +61,12 @@ def peers(cluster: Facts, known: Sequence[Facts], hosts: Sequence[Facts]) -> lis
         return list(hosts)  # the next query reports why they do not respond
     own = [member_in(cluster, one) for one in known]
     outside = [member for member in cluster["members"] if member not in own]
+    # A second server on a host of the run may be unrelated to the cluster.
+    hosts = [
+        one
+        for one in hosts
+        if not one.get("in_run") or all(member_in(cluster, {**one, "kind": kind}) for kind in (META, DATA))
+    ]
     if len({host_of(member) for member in outside}) > len(hosts):
         return []
     return [

@@ -16,6 +16,7 @@
   failed_when: false
   until: __influxdb_enterprise_handoff.drained | default(false) or (influxdb_enterprise_awaited is undefined
     and not __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('is_draining', __influxdb_enterprise_cluster))
+    or 'data' not in influxdb_enterprise_members | map(attribute='kind')
   retries: "{{ (influxdb_enterprise_settle_limit if influxdb_enterprise_awaited is undefined else influxdb_enterprise_handoff_limit) | int // 5 }}"
   delay: 5
   delegate_to: "{{ influxdb_enterprise_delegate }}"

@@ -91,3 +91,12 @@ def test_a_full_backup_needs_the_leader():
 def test_a_joint_rollback_needs_every_node():
     run = partial_run("data", "1.2.4-c1.2.5", "1.2.4-c1.2.5", change="influxdb_enterprise_1_2-1.1.5-1.2.5")
     assert ids(peers.peer_findings(*run, "", "rollback", "metadata")) == ["member-missing"]
+
+
+def test_a_second_server_accounts_for_a_peer_only_if_it_is_a_member():
+    node, cluster, _peers = partial_run("meta", OLD, OLD)
+    node.update(combined=False, runs_both=True)
+    hosts = peers.candidates(["a"], {"a": {"influxdb_enterprise_node": node}}, ["a"], 8091)
+    for host, count in (("a", 1), ("b", 0)):
+        members = [node["member"], member("data", host, OLD)]
+        assert len(peers.peers({**cluster, "members": members}, [node], hosts)) == count
