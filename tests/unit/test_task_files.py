@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Ansible only notices a missing task file when it reaches the include, which may be in the middle of a rollback."""
+"""Ansible only notices a missing task file or filter function when it reaches the task, which may be during a rollback."""
 
 from __future__ import annotations
 
 import re
+from importlib import import_module
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -23,3 +24,20 @@ def test_every_literal_include_exists():
             included.append(ROOT / "roles" / role / "tasks" / f"{name}.yml")
     assert included
     assert [path for path in included if not path.exists()] == []
+
+
+def test_every_filter_function_that_is_called_exists():
+    calls = {
+        call
+        for pattern in ("roles/**/*.yml", "roles/**/*.j2", "playbooks/*.yml")
+        for file in ROOT.glob(pattern)
+        for call in re.findall(r"""dbfleet\.upgrade\.(\w+)(?:\(|',)\s*['"](\w+)""", file.read_text(encoding="utf-8"))
+    }
+    listed = {
+        (file.stem, function)
+        for file in ROOT.glob("plugins/filter/*.py")
+        for names in import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}").FUNCTIONS.values()
+        for function in names
+    }
+    assert ("influxdb", "preflight") in calls
+    assert calls - listed == set()

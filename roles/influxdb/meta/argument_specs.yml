@@ -101,7 +101,7 @@ argument_specs:
         choices: [keep, snapshot]
         default: keep
       influxdb_fingerprint_row_budget:
-        description: The most counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
+        description: Maximum number of counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
         type: int
         default: 0
   preflight:

@@ -9,7 +9,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ influxdb_backup_dir }}/fingerprint.json, the fingerprint from before the change, is missing.
-      What to do: compare the data by hand, or roll back.
+      What to do: compare the data manually, or roll back.
   when: __influxdb_before.content is not defined
 
 - name: Take the same fingerprint again

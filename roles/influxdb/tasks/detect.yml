@@ -54,7 +54,6 @@
 - name: Record the node's state
   ansible.builtin.set_fact:
     influxdb_node: "{{ __influxdb_node }}"
-    influxdb_metastore: {}
     influxdb_attempt: 1
     influxdb_uses_snapshot: false
     influxdb_unproved: "{{ __influxdb_node | dbfleet.upgrade.influxdb('unproved', hostvars['localhost'].fleet_run.direction, influxdb_restores) }}"

@@ -1,40 +1,37 @@
 ---
 # Only a rollback to 0.10 or 0.11 loses metadata. An unfinished change is rolled back unconditionally: its node may be down.
-- name: Identify the completed upgrade to roll back
-  ansible.builtin.set_fact:
-    influxdb_undone: "{{ (none if fleet_kept.unfinished or not __influxdb_rollback else fleet_kept.last) or {} }}"
-  vars:
-    __influxdb_rollback: "{{ hostvars['localhost'].fleet_run.direction == 'rollback' }}"
-
 - name: Check whether meta.db exists
   ansible.builtin.stat:
     path: "{{ influxdb_node.settings.meta_dir }}/meta.db"
   register: __influxdb_meta_db
-  when: influxdb_undone.source | default('') | dbfleet.upgrade.influxdb('has_raft')
+  when:
+    - hostvars['localhost'].fleet_run.direction == 'rollback'
+    - fleet_kept.unfinished is none
+    - fleet_kept.last.source | default('') | dbfleet.upgrade.influxdb('has_raft')
 
 - name: Compare the metadata with its backup
   when: __influxdb_meta_db.stat.exists | default(false)
   block:
     - name: Read the record of the metastore backup
       ansible.builtin.slurp:
-        src: "{{ fleet_state_dir }}/backup/{{ influxdb_undone.id }}/metastore/verified.json"
+        src: "{{ fleet_state_dir }}/backup/{{ fleet_kept.last.id }}/metastore/verified.json"
       register: __influxdb_backup_record
 
     - name: Read the backed-up and the current metastore
       dbfleet.upgrade.influxdb_metastore_info:
         path: "{{ item }}"
       loop:
-        - "{{ fleet_state_dir }}/backup/{{ influxdb_undone.id }}/metastore/{{ __influxdb_kept.attempt }}/{{ __influxdb_kept.file }}"
+        - "{{ fleet_state_dir }}/backup/{{ fleet_kept.last.id }}/metastore/{{ __influxdb_record.attempt }}/{{ __influxdb_record.file }}"
         - "{{ influxdb_node.settings.meta_dir }}/meta.db"
       loop_control:
         label: "{{ item | basename }}"
       register: __influxdb_metadata
       vars:
-        __influxdb_kept: "{{ __influxdb_backup_record.content | b64decode | from_json }}"
+        __influxdb_record: "{{ __influxdb_backup_record.content | b64decode | from_json }}"
 
     - name: Report the metadata that the rollback loses
       ansible.builtin.set_fact:
-        fleet_findings: "{{ __influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, influxdb_undone.source) }}"
+        fleet_findings: "{{ __influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, fleet_kept.last.source) }}"
       vars:
         __influxdb_before: "{{ __influxdb_metadata.results[0] }}"
         __influxdb_now: "{{ __influxdb_metadata.results[1] }}"

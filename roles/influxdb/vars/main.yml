@@ -7,6 +7,9 @@ influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id 
 influxdb_served_config: "{{ influxdb_config_path or (__influxdb_inspection.node | dbfleet.upgrade.influxdb('config_path')) }}"
 influxdb_folders: "{{ {} if influxdb_node.settings is none else __influxdb_inspection.folders if __influxdb_shards is skipped else __influxdb_shards }}"
 influxdb_restores: "{{ influxdb_rollback_data == 'snapshot' and hostvars['localhost'].fleet_run.direction == 'rollback' }}"
+# The metastore option of node_swap.
+influxdb_metastore: "{{ (influxdb_node | dbfleet.upgrade.influxdb('metastore', __influxdb_metastore_note.content | b64decode | from_json,
+  influxdb_backup_dir ~ '/metastore', influxdb_binary)) if fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft') else {} }}"
 
 # The node whose data is checked and verified. The role influxdb_enterprise passes a data node instead.
 influxdb_subject: "{{ influxdb_node }}"

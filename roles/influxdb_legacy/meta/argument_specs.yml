@@ -54,8 +54,7 @@ argument_specs:
       influxdb_legacy_backup:
         description:
           - What is copied while the service is stopped, for a rollback. V(copy) is raft, wal and all shards.
-          - V(none-acknowledged) leaves out the shards. 0.8 opens those of 0.7 for writing; what they hold stays the same, and their files do
-            not.
+          - V(none-acknowledged) leaves out the shards. 0.8 opens those of 0.7 for writing; that changes their files, but not their data.
         type: str
         choices: [copy, none-acknowledged]
         default: copy
@@ -76,11 +75,11 @@ argument_specs:
         type: str
         default: 100ms
       influxdb_legacy_migration_timeout:
-        description: Seconds after which the run stops waiting for the migration. It continues on the server; run again to join it.
+        description: Seconds after which the run stops waiting for the migration. It continues on the server; run again to resume waiting.
         type: int
         default: 86400
       influxdb_legacy_fingerprint_row_budget:
-        description: The most counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
+        description: Maximum number of counts that a comparison by query records; V(0) is unlimited. Reaching it makes the verification partial.
         type: int
         default: 0
       influxdb_legacy_cleanup:

@@ -15,6 +15,8 @@
 
 - name: Take the fingerprint of the cluster
   when: influxdb_legacy_first_attempt
+  vars:
+    __influxdb_legacy_taken: "{{ hostvars[influxdb_legacy_first].influxdb_legacy_fingerprint.fingerprint | default({}) }}"
   block:
     - name: Take the fingerprint
       ansible.builtin.include_tasks: fingerprint.yml
@@ -25,7 +27,7 @@
     - name: Require the first node's fingerprint
       ansible.builtin.fail:
         msg: "{{ influxdb_legacy_first }} could not take the fingerprint of the cluster's data"
-      when: hostvars[influxdb_legacy_first].influxdb_legacy_fingerprint | length == 0
+      when: __influxdb_legacy_taken | length == 0
 
     - name: Require a complete or accepted fingerprint before any change
       ansible.builtin.fail:
@@ -35,13 +37,13 @@
         - __influxdb_legacy_gaps | dbfleet.upgrade.fleet('objection', fleet_accept) | length > 0
       vars:
         __influxdb_legacy_gaps:
-          skipped: "{{ hostvars[influxdb_legacy_first].influxdb_legacy_fingerprint.skipped }}"
+          skipped: "{{ __influxdb_legacy_taken.skipped }}"
 
     # Every node has it, so that any of them can be compared later.
     - name: Store the fingerprint
       dbfleet.upgrade.node_note:
         path: "{{ influxdb_legacy_backup_dir }}/fingerprint.json"
-        content: "{{ hostvars[influxdb_legacy_first].influxdb_legacy_fingerprint | to_json }}"
+        content: "{{ __influxdb_legacy_taken | to_json }}"
 
     - name: Store the cluster members
       dbfleet.upgrade.node_note:

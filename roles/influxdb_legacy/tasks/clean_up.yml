@@ -20,9 +20,3 @@
     log_file: "{{ influxdb_legacy_node.settings.log_file }}"
     state: "{{ 'absent' if influxdb_legacy_cleanup | bool else 'present' }}"
   register: __influxdb_legacy_old
-
-- name: Record the size of the old shards
-  ansible.builtin.set_fact:
-    influxdb_legacy_freed: >-
-      old shards {{ 'removed, which freed' if influxdb_legacy_cleanup | bool
-      else 'can be removed (influxdb_legacy_cleanup), which frees' }} {{ __influxdb_legacy_old.bytes | human_readable }}

@@ -1,28 +1,26 @@
 ---
-# Compares the cluster's data with the fingerprint in influxdb_legacy_copies, on the first node only.
+# Compares the cluster's data with the baseline, on the first node only.
 - name: Compare on the first node
   when: inventory_hostname == influxdb_legacy_first
+  vars:
+    influxdb_legacy_baseline: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
   block:
     - name: Read the baseline fingerprint
       ansible.builtin.slurp:
-        src: "{{ influxdb_legacy_copies }}/fingerprint.json"
+        src: "{{ influxdb_legacy_backup_dir }}/fingerprint.json"
       register: __influxdb_legacy_before
 
     - name: Compare with the baseline
       ansible.builtin.include_tasks: fingerprint.yml
-      vars:
-        influxdb_legacy_baseline: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
 
     - name: Record the comparison
       ansible.builtin.set_fact:
-        fleet_fingerprint: "{{ __influxdb_legacy_kept | dbfleet.upgrade.influxdb_legacy('compared', __influxdb_legacy_fingerprint) }}"
-      vars:
-        __influxdb_legacy_kept: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
+        fleet_fingerprint: "{{ influxdb_legacy_baseline | dbfleet.upgrade.influxdb_legacy('compared', influxdb_legacy_fingerprint) }}"
 
     - name: Require unchanged data
       ansible.builtin.fail:
         msg: "{{ fleet_fingerprint.sentence }}: {{ fleet_fingerprint.differences | join('; ') }}"
-      when: not __influxdb_legacy_fingerprint.equal
+      when: not influxdb_legacy_fingerprint.equal
 
 - name: Copy the first node's comparison
   ansible.builtin.set_fact:

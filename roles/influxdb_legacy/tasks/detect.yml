@@ -13,8 +13,6 @@
   ansible.builtin.set_fact:
     influxdb_legacy_stopped: 0
     influxdb_legacy_fingerprint: {}
-    influxdb_legacy_migrated: ""
-    influxdb_legacy_freed: ""
     influxdb_legacy_node: "{{ __influxdb_legacy_host_info.node | dbfleet.upgrade.influxdb_legacy('looked_at',
       __influxdb_legacy_host_info.files[influxdb_legacy_config_path], influxdb_legacy_config_path, __influxdb_legacy_host_info.files[influxdb_legacy_note],
       __influxdb_legacy_hosts) }}"

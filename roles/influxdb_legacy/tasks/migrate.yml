@@ -14,8 +14,3 @@
   register: __influxdb_legacy_migration
   module_defaults:
     group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
-
-- name: Record the number of migrated shards
-  ansible.builtin.set_fact:
-    influxdb_legacy_migrated: ", {{ __influxdb_legacy_migration.progress.shards_done }} {{
-      'shard' if __influxdb_legacy_migration.progress.shards_done == 1 else 'shards' }} migrated"

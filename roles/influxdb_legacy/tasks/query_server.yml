@@ -6,10 +6,6 @@
   register: __influxdb_legacy_served
   no_log: true
 
-- name: Set the API address
-  ansible.builtin.set_fact:
-    influxdb_legacy_address: "{{ __influxdb_legacy_served | dbfleet.upgrade.influxdb_legacy('address', influxdb_legacy_config_path, influxdb_legacy_host) }}"
-
 - name: Query the server and inspect its data directory
   dbfleet.upgrade.influxdb_legacy_info:
     data_dir: "{{ influxdb_legacy_node.settings.data_dir or omit }}"

@@ -1,6 +1,6 @@
 ---
-- name: Find the client address
-  ansible.builtin.include_tasks: client_address.yml
+- name: Read the original configuration
+  ansible.builtin.include_tasks: read_original_config.yml
 
 - name: Record the start of the downtime
   ansible.builtin.set_fact:
@@ -21,10 +21,6 @@
 - name: Restore the old version
   ansible.builtin.include_tasks: restore.yml
   when: __influxdb_legacy_begun.stat.exists
-
-- name: Set the API address
-  ansible.builtin.set_fact:
-    influxdb_legacy_address: "{{ influxdb_legacy_own_address }}"
 
 - name: Start a node that was only stopped
   ansible.builtin.include_tasks: restart.yml
@@ -53,15 +49,9 @@
 
 - name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
-  vars:
-    influxdb_legacy_copies: "{{ influxdb_legacy_backup_dir }}"
 
 - name: Remove the upgrade marker and the verification record
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
   loop: ["{{ influxdb_legacy_backup_dir }}/proved.json", "{{ influxdb_legacy_note }}"]
-
-- name: Clear the recovery advice
-  ansible.builtin.set_fact:
-    fleet_standing: ""

@@ -4,12 +4,10 @@
   vars:
     influxdb_legacy_wanted: "{{ fleet_plan_node.to }}"
 
-- name: Plan the shard spaces
-  ansible.builtin.set_fact:
+- name: Create and verify the shard spaces
+  vars:
     influxdb_legacy_requested: "{{ influxdb_legacy_node.server.metadata.databases | dbfleet.upgrade.influxdb_legacy('wished',
       influxdb_legacy_shard_spaces | dbfleet.upgrade.fleet('as_dict'), influxdb_legacy_node.settings) }}"
-
-- name: Create and verify the shard spaces
   module_defaults:
     group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
   block:

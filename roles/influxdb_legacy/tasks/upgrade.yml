@@ -7,8 +7,8 @@
   vars:
     fleet_step: backed up
 
-- name: Find the client address
-  ansible.builtin.include_tasks: client_address.yml
+- name: Read the original configuration
+  ansible.builtin.include_tasks: read_original_config.yml
 
 # Written before anything is stopped, so that the next run knows why the node is down.
 - name: Write the upgrade marker
@@ -52,5 +52,8 @@
 - name: Record the upgrade result
   ansible.builtin.set_fact:
     fleet_phase_detail: "{{ fleet_plan_node.to }} is running, downtime {{ fleet_swap | dbfleet.upgrade.influxdb_legacy('downtime') }}{{
-      influxdb_legacy_migrated }}"
+      __influxdb_legacy_migrated if influxdb_legacy_migrates | bool else '' }}"
     fleet_steps: "{{ fleet_steps + ['upgraded'] }}"
+  vars:
+    __influxdb_legacy_count: "{{ __influxdb_legacy_migration.progress.shards_done | default(0) }}"
+    __influxdb_legacy_migrated: ", {{ __influxdb_legacy_count }} {{ 'shard' if __influxdb_legacy_count | int == 1 else 'shards' }} migrated"

@@ -19,4 +19,9 @@
 
 - name: Record the verification result
   ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ [fleet_plan_node.to ~ ' responds', fleet_fingerprint.sentence | default(''), influxdb_legacy_freed] | select | join(', ') }}"
+    fleet_phase_detail: "{{ [fleet_plan_node.to ~ ' responds', fleet_fingerprint.sentence | default(''),
+      __influxdb_legacy_freed if influxdb_legacy_node.server.storage.old_shards else ''] | select | join(', ') }}"
+  vars:
+    __influxdb_legacy_freed: >-
+      old shards {{ 'removed, which freed' if influxdb_legacy_cleanup | bool
+      else 'can be removed (influxdb_legacy_cleanup), which frees' }} {{ __influxdb_legacy_old.bytes | default(0) | human_readable }}

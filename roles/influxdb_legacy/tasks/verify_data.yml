@@ -9,8 +9,6 @@
 
 - name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
-  vars:
-    influxdb_legacy_copies: "{{ influxdb_legacy_backup_dir }}"
 
 - name: Store the verification record
   dbfleet.upgrade.node_note:

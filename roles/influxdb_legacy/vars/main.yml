@@ -4,7 +4,9 @@ influxdb_legacy_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.bac
 influxdb_legacy_staged_config: "{{ fleet_state_dir }}/stage/influxdb_legacy_quiet.toml"
 # The server's own configuration, as it was before the change.
 influxdb_legacy_own_config: "{{ influxdb_legacy_backup_dir }}/files{{ influxdb_legacy_config_path }}"
-# influxdb_legacy_address follows the active configuration.
+# The API address in the original configuration (read_original_config.yml), and in the active one (query_server.yml).
+influxdb_legacy_own_address: "{{ __influxdb_legacy_own | dbfleet.upgrade.influxdb_legacy('address', influxdb_legacy_config_path, influxdb_legacy_host) }}"
+influxdb_legacy_address: "{{ __influxdb_legacy_served | dbfleet.upgrade.influxdb_legacy('address', influxdb_legacy_config_path, influxdb_legacy_host) }}"
 influxdb_legacy_connection:
   host: "{{ influxdb_legacy_address.host }}"
   port: "{{ influxdb_legacy_address.port }}"

@@ -66,7 +66,7 @@
         config: "{{ fleet_state_dir }}/trial/influxdb.conf"
         service: "{{ influxdb_service }}"
         environment_files: "{{ influxdb_node.service.environment_files }}"
-        url: "{{ 'https' if influxdb_node.settings.http.https else 'http' }}://{{ influxdb_node.settings.http.address }}"
+        url: "{{ influxdb_node | dbfleet.upgrade.influxdb('local_url') }}"
         certificate: "{{ influxdb_node.settings.http.certificate if influxdb_node.settings.http.https else omit }}"
         username: "{{ influxdb_admin_user or omit }}"
         password: "{{ influxdb_admin_password or omit }}"
