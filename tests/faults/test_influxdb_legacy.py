@@ -140,9 +140,10 @@ def rollback(one: Legacy, **extra: Any) -> Run:
     return one.run(playbook="rollback", fleet_hosts="influxdb_legacy", **extra)
 
 
+STOPPED = task("influxdb_legacy", "Check for a remaining server process")
 MARKS = [
     pytest.param(2, task("influxdb_legacy", "Write the upgrade marker"), id="before-the-stop"),
-    pytest.param(2, task("influxdb_legacy", "Check for a remaining server process"), id="after-the-stop"),
+    pytest.param(2, STOPPED, id="after-the-stop"),
     pytest.param(1, CREATING, id="shard-spaces", marks=pytest.mark.sample),
     pytest.param(2, task("influxdb_legacy", "Restore the original configuration"), id="let-in"),
 ]
@@ -225,10 +226,11 @@ def test_a_release_that_cannot_start_on_one_node_leaves_all_on_the_old_one(small
     assert writer.lost() == []
 
 
-def test_recover_takes_the_whole_cluster_back(small: Callable[..., Legacy]) -> None:
+@pytest.mark.parametrize("words", [STOPPED, CREATING], ids=["only-stopped", "swapped"])
+def test_recover_takes_the_whole_cluster_back(small: Callable[..., Legacy], words: str) -> None:
     two = small(2)
     before = two.holdings()
-    kill_at(two.start(), CREATING)
+    kill_at(two.start(), words)
     wait_for_workers(two)
     run = two.run(playbook="recover")
     assert run.code == 0, run.text
