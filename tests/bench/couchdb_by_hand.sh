@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The upgrade of one node of CouchDB as one types it who knows the steps: no thought, no pause, no look at a balancer, and of
-# internal replication only what everybody looks at. Measured against, never shipped. On the node: couchdb.deb and couchdb.curl.
+# Baseline: a scripted manual upgrade of one CouchDB node. It ignores load balancers and checks only the number of
+# internal replication jobs. Needs couchdb.deb and couchdb.curl on the node.
 set -e
 
 server=http://127.0.0.1:5984

@@ -1,8 +1,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection's gate cloudant_sync, for questions of the benchmark: in the controller's Python, with the installed collection in reach.
+"""Run cloudant_sync for the benchmark, in the controller's Python with the installed collection.
 
-Each line of standard input is a question, the options of the module as JSON; its answer is a line of standard output.
+Each input line holds the module's options as JSON. Each output line holds one result.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 INTERVAL = 0.1
-"""Seconds between two looks: less than a user's, so that none waits for the next one where all are in sync."""
+"""Seconds between polls. Shorter than the default, so that polling does not inflate the result."""
 
 
 def ask(nodes: list[dict[str, Any]], **options: Any) -> dict[str, Any]:
-    """Return what the module returns, with its seconds in full and those of the processor."""
+    """Return the module's result with unrounded wall and CPU time."""
     params = {name: option.get("default") for name, option in ARGUMENTS.items()}
     params.update(options, nodes=[{"port": None, "name": None, **node} for node in nodes], interval=INTERVAL)
     begun, used = time.monotonic(), time.process_time()
@@ -30,7 +30,7 @@ def ask(nodes: list[dict[str, Any]], **options: Any) -> dict[str, Any]:
 
 
 def answer(question: dict[str, Any]) -> dict[str, Any]:
-    """Return what was found, or why nothing could be."""
+    """Return the result or the error."""
     try:
         return ask(**question)
     except FleetError as error:

@@ -1,8 +1,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Measure the collection's gate cloudant_sync on a real cluster that grows: gate_cost.py REPEAT COPIES..., sizes in rising order.
+"""Measure cloudant_sync on a growing real cluster: gate_cost.py REPEAT REPLICAS..., in ascending order.
 
-Prints a JSON list with one entry for each size. Databases have one range with a copy on each of three nodes, and a few documents.
+Prints a JSON list with one entry per size. Each database has one range, three replicas and a few documents.
 """
 
 from __future__ import annotations
@@ -23,25 +23,25 @@ HOLDERS = 3
 DOCUMENTS = [{"number": number} for number in range(5)]
 
 
-def gate_of(cluster: list[Server]) -> dict[str, Any]:
-    """Ask the gate of the last node."""
+def check_sync(cluster: list[Server]) -> dict[str, Any]:
+    """Run the sync check for the last node."""
     nodes = [{"host": HOST, "port": member.port} for member in cluster]
     return ask(nodes, node=cluster[-1].name, username=USER, password=PASSWORD, wait=60)
 
 
 def fill(cluster: list[Server], databases: range) -> None:
-    """Make databases, and wait until nothing happens any more."""
+    """Create databases and wait until the cluster is idle."""
     first = cluster[0]
     for number in databases:
         first.put(f"/bench-{number}?q=1&n={HOLDERS}")
         first.post(f"/bench-{number}/_bulk_docs", {"docs": DOCUMENTS})
-    if not gate_of(cluster)["in_sync"]:
-        sys.exit("error: the copies of an idle cluster did not become equal")
+    if not check_sync(cluster)["in_sync"]:
+        sys.exit("error: the replicas of an idle cluster did not synchronize")
 
 
 def measure(cluster: list[Server], repeat: int, databases: int) -> dict[str, Any]:
-    """Return the medians of several questions."""
-    found = [gate_of(cluster) for _turn in range(repeat)]
+    """Return the medians of several checks."""
+    found = [check_sync(cluster) for _turn in range(repeat)]
     return {
         "copies": databases * HOLDERS,
         "databases": databases,

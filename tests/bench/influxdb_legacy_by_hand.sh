@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# The upgrade of one server of InfluxDB 0.7 to 0.8, up to where the migration may begin, as one types it who knows the steps: no
-# thought, no pause, nothing proved. Measured against, never shipped. On the node: influxdb.deb and influxdb.curl.
+# Baseline: a scripted manual upgrade of one server from InfluxDB 0.7 to 0.8, up to the start of the migration, without
+# verification. Needs influxdb.deb and influxdb.curl on the node.
 set -e
 
 server=http://127.0.0.1:8086

@@ -1,7 +1,7 @@
 ---
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What people write after the vendor's page: builtin modules, no more care than is usual. Measured against, never shipped.
+# Baseline: a typical playbook that follows the vendor's instructions with builtin modules.
 - name: Upgrade InfluxDB as most playbooks do
   hosts: all
   gather_facts: false

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Start the benchmark with the tools and the lab in reach. README.md tells what it measures."""
+"""Start the benchmark with the tools and the lab importable. See README.md."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fleets of real nodes, the collection as a user installs it, and what a node looks like from outside."""
+"""Fixtures that start lab fleets, run the installed collection on them, and inspect the nodes."""
 
 from __future__ import annotations
 
@@ -30,20 +30,20 @@ from dbfleet_lab.shell import PATIENCE  # noqa: E402
 
 LAB = TESTS / "lab" / "lab"
 CORE = os.environ.get("CORE", "2.16")
-"""The controller's ansible-core: the oldest, for Molecule's scenarios run on a later one."""
+"""The controller's ansible-core. Defaults to the oldest, because Molecule uses a later one."""
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "alone")
-"""Which of the processes that share the tests this is; names that they must not share hold it."""
+"""The xdist worker's id, which keeps fleet and directory names unique."""
 
 
 def lab(*arguments: str) -> str:
-    """Run a command of the lab and return what it printed."""
+    """Run a lab command and return its output."""
     result = subprocess.run([LAB, *arguments], capture_output=True, text=True, check=False)
     assert result.returncode == 0, f"lab {' '.join(arguments)}: {result.stdout}{result.stderr}"
     return result.stdout.strip()
 
 
 def task(role: str, name: str) -> str:
-    """Return the title that the output shows when a task begins. There has to be one, or a test would wait for it in vain."""
+    """Return a task's title in the output. Fail if the task does not exist, instead of waiting for it."""
     files = (TESTS.parent / "roles" / role / "tasks").glob("*.yml")
     found = re.search(rf"- name: {re.escape(name)}\n +(?!\S+import_)(\S+)", "".join(file.read_text() for file in files))
     assert found, f"the role {role} has no task {name!r}"
@@ -52,24 +52,24 @@ def task(role: str, name: str) -> str:
 
 @cache
 def packages(*shelf: str) -> Path:
-    """Return the folder of the lab's packages, or of those on a shelf that few tests need."""
+    """Return the directory of the default packages, or of a package set that is built on demand."""
     return Path(lab("packages", *shelf))
 
 
 BAD: dict[str, Any] = {"fleet_package": {"file": str(packages() / "bad" / "influxdb_1.4.3_amd64.deb")}}
-"""A release that can be installed and cannot start."""
+"""A package that installs but does not start."""
 
 
 @cache
 def installation(core: str) -> user.Installation:
-    """Return the collection installed beside this ansible-core."""
+    """Return the collection installed with this ansible-core."""
     there = user.install(core, f"faults-{WORKER}")
     return replace(there, settings={**there.settings, **common.packed_once(there.folder)})
 
 
 @dataclass
 class Run:
-    """A playbook that ran, or runs."""
+    """A running or finished playbook."""
 
     process: subprocess.Popen[bytes]
     output: Path
@@ -80,7 +80,7 @@ class Run:
         return self
 
     def kill(self) -> None:
-        """End the controller as a power cut does: every process of it, at once."""
+        """Kill all controller processes at once, like a power failure."""
         os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait(10)
 
@@ -106,7 +106,7 @@ class Run:
 
 @dataclass
 class Fleet:
-    """Nodes of the lab, and the runs on them."""
+    """Lab nodes and the playbook runs on them."""
 
     name: str
     inventory: Path
@@ -115,9 +115,9 @@ class Fleet:
     count: int = 0
     variables: dict[str, Any] = field(default_factory=dict)
     playbook: ClassVar[str] = "influxdb"
-    """The playbook of an upgrade, which is named as the group of its nodes."""
+    """The upgrade playbook, which has the same name as the inventory group."""
     release: ClassVar[tuple[str, str]] = ("1.4.3", "influxdb_1.4.3_amd64.deb")
-    """What an upgrade leads to, where a test says nothing else, and its package in the lab."""
+    """The default target version and its package."""
     processes: ClassVar[str] = "pgrep -x influxd"
 
     @property
@@ -128,7 +128,7 @@ class Fleet:
         return self.hosts[node]["ansible_host"]
 
     def start(self, *options: str, playbook: str = "", **extra: Any) -> Run:
-        """Start a playbook; what is not told is an upgrade to the usual release."""
+        """Start a playbook, by default an upgrade to the default target version."""
         self.count += 1
         reports = self.folder / f"reports-{self.count}"
         version, package = self.release
@@ -149,7 +149,7 @@ class Fleet:
         return self.start(*options, playbook=playbook, **extra).wait()
 
     def sh(self, node: str, script: str) -> str:
-        """Run a shell script in a node and return what it printed."""
+        """Run a shell script on a node and return its output."""
         return lab("exec", self.name, node, "--", "sh", "-c", script)
 
     def version(self, node: str) -> str:
@@ -159,9 +159,9 @@ class Fleet:
         )
 
     def effects(self, node: str) -> list[str]:
-        """Return every file that a run could change, with time and size, the packages, and the server's process.
+        """Return the mtime and size of every file that a run could change, the packages, and the server's process.
 
-        The server itself writes to its folders at any time: they are left out.
+        The server's own directories are excluded, because it writes to them at any time.
         """
         seen = self.sh(
             node,
@@ -179,7 +179,7 @@ class Fleet:
 
 
 def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:
-    """Yield what starts fleets, and take them down in the end."""
+    """Yield a function that starts fleets, and remove them afterwards."""
     names: list[str] = []
 
     def start(*options: str, core: str = CORE, kind: type[Fleet] = Fleet, **variables: Any) -> Fleet:
@@ -202,5 +202,5 @@ def fleet(tmp_path: Path) -> Iterator[Callable[..., Fleet]]:
 
 @pytest.fixture(scope="module")
 def lasting_fleet(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Fleet]]:
-    """Start fleets for all tests of a file: those that prove that nothing is changed."""
+    """Start fleets that a file's tests share. Only for tests that change nothing."""
     yield from fleets(tmp_path_factory.mktemp("lasting"), f"lasting-{WORKER}-")

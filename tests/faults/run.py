@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run upgrades of real nodes in which something goes wrong. Arguments are pytest's; "-m sample" takes one of each kind."""
+"""Run the fault tests. Arguments are passed to pytest; "-m sample" selects one fault of each kind."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ import venvs  # noqa: E402
 
 
 @contextmanager
-def alone() -> Iterator[None]:
-    """Wait for other runs: the names of fleets are the same in each."""
+def exclusive_run() -> Iterator[None]:
+    """Wait for other runs to finish, because they use the same fleet names."""
     with open(common.CACHE / "faults.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
 
 def faults() -> bool:
-    """Run the tests in an environment of their own."""
+    """Run the tests in their virtual environment."""
     python = venvs.environment("faults") / "bin" / "python"
-    with alone():
-        folder = common.empty_folder("faults")
+    with exclusive_run():
+        folder = common.empty_directory("faults")
         common.run(python, "-m", "pytest", "-p", "no:cacheprovider", f"--basetemp={folder}", *sys.argv[1:], cwd=HERE)
     return True
 

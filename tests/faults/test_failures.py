@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An upgrade that fails ends on the old release with everything it held, and stops its own cluster only."""
+"""A failed upgrade rolls back without data loss and stops only its own cluster."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from conftest import BAD, Fleet
 
 @pytest.mark.sample
 @pytest.mark.smoke
-def test_a_release_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet]) -> None:
+def test_a_version_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet]) -> None:
     cluster = fleet("--nodes", "2", "--cluster", "east")
     with cluster.writer("influx1") as writer:
         run = cluster.run(**BAD)
@@ -27,7 +27,7 @@ def test_a_release_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet])
     assert not cluster.sh("influx2", "ls /var/lib/dbfleet/lock 2>/dev/null || true")
 
 
-def test_a_node_that_failed_takes_the_right_release_later(fleet: Callable[..., Fleet]) -> None:
+def test_a_failed_node_can_be_upgraded_later(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     assert one.run(**BAD).code != 0
     again = one.run()
@@ -36,7 +36,7 @@ def test_a_node_that_failed_takes_the_right_release_later(fleet: Callable[..., F
 
 
 def test_a_bad_and_a_lost_node_stop_their_clusters_only(fleet: Callable[..., Fleet]) -> None:
-    """Three clusters of two: a1 fails, b1 is cut off in the middle of its upgrade, c is well."""
+    """Three clusters of two nodes: a1 fails, b1 is disconnected during its upgrade, and c is healthy."""
     six = fleet("--nodes", "6", "--cluster", "a,a,b,b,c,c")
     a1, a2, b1, b2, c1, c2 = six.hosts
     six.sh(a1, "mkdir -p /etc/systemd/system/influxdb.service.d && printf '[Service]\\nExecStartPre=/bin/sh -c"
@@ -55,13 +55,13 @@ def test_a_bad_and_a_lost_node_stop_their_clusters_only(fleet: Callable[..., Fle
     }  # fmt: skip
 
 
-def test_a_canary_that_fails_holds_everybody(fleet: Callable[..., Fleet]) -> None:
+def test_a_failed_canary_stops_all_other_nodes(fleet: Callable[..., Fleet]) -> None:
     three = fleet("--nodes", "3")
     run = three.run(fleet_canary=1, **BAD)
     assert sorted(run.statuses().values()) == ["held", "held", "rolled_back"]
 
 
-def test_a_writer_loses_nothing_when_all_goes_well(fleet: Callable[..., Fleet]) -> None:
+def test_a_successful_upgrade_loses_no_writes(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     with one.writer("influx1") as writer, one.prober("influx1") as prober:
         run = one.run()

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hosts that are not as the package left them: old ones, guarded ones, those whose files lie elsewhere."""
+"""Hosts that differ from the package defaults: old systems, authentication and TLS, custom paths."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def upgraded(one: Fleet, run: Run) -> None:
 
 
 def test_an_old_host(fleet: Callable[..., Fleet]) -> None:
-    """Python 2.7, init scripts, ansible-core 2.16; then the way back."""
+    """Upgrade and roll back with Python 2.7, init scripts and ansible-core 2.16."""
     one = fleet("--nodes", "1", "--image", "oldhost", core="2.16")
     upgraded(one, one.run())
     back = one.run(playbook="rollback", fleet_hosts="influxdb")
@@ -27,7 +27,7 @@ def test_an_old_host(fleet: Callable[..., Fleet]) -> None:
     assert one.version("influx1") == "1.3.9"
 
 
-def test_an_old_host_and_a_release_that_cannot_start(fleet: Callable[..., Fleet]) -> None:
+def test_an_old_host_and_a_version_that_cannot_start(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--image", "oldhost", core="2.16")
     run = one.run(**BAD)
     assert run.statuses() == {"influx1": "rolled_back"}, run.text
@@ -35,14 +35,14 @@ def test_an_old_host_and_a_release_that_cannot_start(fleet: Callable[..., Fleet]
 
 
 @pytest.mark.sample
-def test_authentication_and_https_with_a_private_authority(fleet: Callable[..., Fleet]) -> None:
+def test_authentication_and_https_with_a_private_ca(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--auth", "--https")
     run = one.run()
     upgraded(one, run)
     assert "lab-admin-pw" not in run.text
 
 
-def test_a_configuration_data_and_port_elsewhere(fleet: Callable[..., Fleet]) -> None:
+def test_custom_paths_and_port(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     one.sh(
         "influx1",
@@ -58,7 +58,7 @@ def test_a_configuration_data_and_port_elsewhere(fleet: Callable[..., Fleet]) ->
     assert "ifql" in one.sh("influx1", "cat /srv/conf/tsdb.toml")
 
 
-def test_a_server_that_only_its_own_host_can_ask(fleet: Callable[..., Fleet]) -> None:
+def test_a_server_that_listens_only_on_loopback(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     one.sh(
         "influx1",
@@ -76,7 +76,7 @@ def test_a_package_from_a_server(fleet: Callable[..., Fleet]) -> None:
     upgraded(one, one.run(fleet_package=package))
 
 
-def test_that_there_is_no_way_back_has_to_be_accepted(fleet: Callable[..., Fleet]) -> None:
+def test_an_upgrade_without_rollback_must_be_accepted(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     one.sh("influx1", "rm /etc/logrotate.d/influxdb /usr/lib/influxdb/scripts/init.sh")
     refused = one.run()
@@ -122,14 +122,14 @@ def test_a_package_from_the_repositories_of_the_node(fleet: Callable[..., Fleet]
 
 
 @pytest.mark.parametrize("backup", ["legacy", "none-acknowledged"])
-def test_a_kind_of_backup(fleet: Callable[..., Fleet], backup: str) -> None:
+def test_each_backup_type(fleet: Callable[..., Fleet], backup: str) -> None:
     one = fleet("--nodes", "1")
     run = one.run(influxdb_backup=backup)
     upgraded(one, run)
     assert run.nodes["influx1"]["backup"]["kind"] == backup
 
 
-def test_a_backup_that_the_release_cannot_make(fleet: Callable[..., Fleet]) -> None:
+def test_an_unsupported_backup_type(fleet: Callable[..., Fleet]) -> None:
     refused = fleet("--nodes", "1").run(influxdb_backup="portable")
     assert refused.code != 0
     assert "backup-kind" in refused.text

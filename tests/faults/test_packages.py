@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages that are not as the vendor's: Debian's own InfluxDB, and those that dpkg would refuse in the middle."""
+"""Non-vendor packages: Debian's InfluxDB, and packages that dpkg would reject midway."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ INSTALLED = (
 )
 
 
-def test_debians_influxdb_there_and_back(fleet: Callable[..., Fleet]) -> None:
-    """Its client is a package of its own, whose program the vendor's package brings itself."""
+def test_upgrade_and_rollback_of_debians_influxdb(fleet: Callable[..., Fleet]) -> None:
+    """Debian ships the client in a separate package, whose binary conflicts with the vendor's package."""
     one = fleet("--nodes", "1", "--version", "none", "--data", "none")
     [host] = one.hosts
     one.sh(host, f"{INSTALL} && apt-mark hold influxdb")
@@ -38,8 +38,8 @@ def test_debians_influxdb_there_and_back(fleet: Callable[..., Fleet]) -> None:
 
 
 @pytest.mark.sample
-def test_a_package_that_needs_another_one(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
-    """dpkg finds that only when the program is replaced already."""
+def test_a_missing_dependency(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
+    """dpkg detects the missing dependency only after it has replaced the binary."""
     tree, needy = tmp_path / "tree", tmp_path / "influxdb_1.4.3_amd64.deb"
     subprocess.run(["dpkg-deb", "-R", packages() / "influxdb_1.4.3_amd64.deb", tree], check=True)
     control = tree / "DEBIAN" / "control"
@@ -51,7 +51,7 @@ def test_a_package_that_needs_another_one(fleet: Callable[..., Fleet], tmp_path:
     )
 
 
-def test_an_installation_that_did_not_end(fleet: Callable[..., Fleet]) -> None:
+def test_an_interrupted_installation(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     [host] = one.hosts
     one.sh(host, f"curl -s {lab('serve')}/influxdb_1.3.9_amd64.deb -o /root/old.deb && dpkg --unpack /root/old.deb")

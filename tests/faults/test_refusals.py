@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is wrong from the start is refused with a message worth reading, and nothing on any node changes."""
+"""Preflight rejects bad input with a clear message and changes no node."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def node(lasting_fleet: Callable[..., Fleet]) -> Fleet:
 
 
 def refused(fleet: Fleet, *expected: str, **extra: Any) -> Run:
-    """Run and prove that the run was refused, why, and that no file and no process changed."""
+    """Assert that a run is refused for the expected reason and changes no file or process."""
     before = {host: fleet.effects(host) for host in fleet.hosts}
     run = fleet.run(**extra)
     assert run.code != 0, run.text
@@ -65,7 +65,7 @@ def test_a_truncated_package(node: Fleet, tmp_path: Path) -> None:
     refused(node, str(cut), "truncated", fleet_package={"file": str(cut)})
 
 
-def test_a_download_with_another_digest(node: Fleet) -> None:
+def test_a_download_with_a_wrong_checksum(node: Fleet) -> None:
     url = f"{lab('serve')}/influxdb_1.4.3_amd64.deb"
     refused(node, WRONG_DIGEST, fleet_package={"url": url, "sha256": WRONG_DIGEST})
 
@@ -90,17 +90,17 @@ def test_a_target_that_is_older(fleet: Callable[..., Fleet]) -> None:
 
 
 @pytest.mark.parametrize("case", TARGETS)
-def test_a_target_that_cannot_be_reached(node: Fleet, case: str) -> None:
+def test_a_target_without_an_upgrade_path(node: Fleet, case: str) -> None:
     target, expected = TARGETS[case]
     refused(node, *expected, fleet_target_version=target)
 
 
-def test_nothing_said_about_the_package(node: Fleet) -> None:
+def test_no_package_specified(node: Fleet) -> None:
     refused(node, "fleet_package", fleet_package={})
 
 
 def test_too_little_disk(node: Fleet) -> None:
-    """A state folder on the 64 MiB that a container has for shared memory."""
+    """The state directory is on the container's 64 MiB of shared memory."""
     refused(node, "disk-space", fleet_state_dir="/dev/shm/dbfleet")
 
 
@@ -112,7 +112,7 @@ def test_a_configuration_that_is_not_toml(fleet: Callable[..., Fleet]) -> None:
 
 
 def test_one_machine_under_two_names(node: Fleet, tmp_path: Path) -> None:
-    """Both would hold the lock of the run, and change the machine at the same time."""
+    """Both hosts would hold the run's lock and change the machine concurrently."""
     [host] = node.hosts
     inventory = yaml.safe_load(node.inventory.read_text(encoding="utf-8"))
     inventory[node.playbook]["hosts"]["alias"] = node.hosts[host]

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run that is killed anywhere is completed by the same command, with no step done twice and nothing lost."""
+"""Repeating the command completes a killed run, without repeating a step or losing data."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ MARKS = [
     pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
     pytest.param(task("fleet", "Report"), id="report"),
 ]
-"""What the controller's output shows when the phase is on."""
+"""The output that marks each phase."""
 
 STEPS = [
     "keep_files",
@@ -39,7 +39,7 @@ STEPS = [
     "copy_keep",
     "ready",
 ]
-"""The steps of a swap on its node; start is missing, for it is over before anybody sees it."""
+"""The swap's steps, except start, which is too short to catch."""
 
 FREEZE = """
 import json, os, signal, sys
@@ -53,11 +53,11 @@ if not record.get("finished"):
     os.kill(record["pid"], signal.SIGSTOP)
     print(record["pid"])
 """
-"""Stops the swap's process in a step, and says which process it is."""
+"""Suspends the swap's process in a step and prints its PID."""
 
 
 def kill_at(run: Run, words: str) -> None:
-    """Kill the controller as soon as its output shows the words."""
+    """Kill the controller as soon as its output contains the text."""
     end = time.monotonic() + PATIENCE
     while words not in run.text:
         assert run.process.poll() is None, f"the run ended before it said {words!r}:\n{run.text}"
@@ -67,25 +67,25 @@ def kill_at(run: Run, words: str) -> None:
 
 
 def frozen_swap(one: Fleet, step: str, node: str = "influx1") -> subprocess.Popen[str]:
-    """Start what stops the process of the next swap in a step; nothing of a run notices that yet."""
+    """Start a watcher that suspends the next swap in the given step."""
     command = [str(LAB), "exec", one.name, node, "--", "timeout", str(PATIENCE), "python3", "-c", FREEZE, step]
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
 
 def kill_swap(one: Fleet, frozen: subprocess.Popen[str], step: str, node: str = "influx1") -> None:
-    """Kill the process that was stopped, after a look that it was in that step."""
+    """Check that the suspended swap is in the given step, then kill it."""
     process = frozen.communicate()[0].strip()
     assert process and swap(one, node)["step"] == step, "the step was over too soon"
     one.sh(node, f"kill -KILL {process}")
 
 
 def swap(one: Fleet, node: str = "influx1") -> dict[str, Any]:
-    """Return how far the swap on the node is."""
+    """Return the swap's state on the node."""
     return json.loads(one.sh(node, "cat /var/lib/dbfleet/swap.json"))
 
 
 def wait_for_workers(one: Fleet) -> None:
-    """Wait until no process is left of the controllers that had this fleet's inventory."""
+    """Wait until all controller processes for this fleet have exited."""
     end = time.monotonic() + PATIENCE
     while subprocess.run(["pgrep", "-f", f"ansible-playbook.* {one.inventory} "], check=False).returncode == 0:
         assert time.monotonic() < end, "a worker outlives its controller"
@@ -93,9 +93,9 @@ def wait_for_workers(one: Fleet) -> None:
 
 
 def with_much_to_copy(one: Fleet) -> list[str]:
-    """Change the configuration, so that dpkg leaves the package's own beside it, and return what lies there now.
+    """Edit the configuration, so that dpkg saves the packaged one next to it, and return the directory's contents.
 
-    Large files make the steps that copy them long enough to be seen.
+    Large files make the copy steps slow enough to catch.
     """
     one.sh(
         "influx1",
@@ -131,7 +131,7 @@ def test_a_killed_controller(fleet: Callable[..., Fleet], words: str) -> None:
 
 
 @pytest.mark.parametrize("step", STEPS)
-def test_a_killed_swap_is_taken_up_by_its_own_run(fleet: Callable[..., Fleet], step: str) -> None:
+def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: str) -> None:
     one = fleet("--nodes", "1")
     before = with_much_to_copy(one)
     frozen = frozen_swap(one, step)
@@ -146,7 +146,7 @@ def test_a_killed_swap_is_taken_up_by_its_own_run(fleet: Callable[..., Fleet], s
 
 @pytest.mark.parametrize("step", ["install", pytest.param("copy_keep", marks=pytest.mark.sample), "ready"])
 def test_recover_after_controller_and_swap_were_killed(fleet: Callable[..., Fleet], step: str) -> None:
-    """No worker of the dead controller takes the swap up again."""
+    """No orphaned worker of the killed controller resumes the swap."""
     one = fleet("--nodes", "1")
     before = with_much_to_copy(one)
     frozen = frozen_swap(one, step)

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rehearse upgrades with the vendors' own packages, with the tools, the lab and the installed collection in reach."""
+"""Run upgrades with the vendors' packages, with the tools, the lab and the collection importable."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import user  # noqa: E402
 
 
 def real() -> bool:
-    """Install the collection, whose table of paths says which upgrades there are, and rehearse them."""
+    """Install the collection and run the upgrades that its path table allows."""
     there = user.install(os.environ.get("CORE", "2.19"), "real")
     sys.path.insert(0, str(there.folder))
     from dbfleet_real.cli import rehearse_all

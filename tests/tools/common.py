@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the tools share: where things are, how a command is run, how a failure is told."""
+"""Paths, command execution and error reporting for the test tools."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ from functools import partial
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-# Everything the tools make is below this folder; 'make clean' removes it.
+# The tools create files only in this directory. 'make clean' removes it.
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "dbfleet-tools"
-# Two checkouts on one machine must not write to each other's work folders.
+# Two checkouts on one machine must not write to each other's work directories.
 WORK = CACHE / "work" / hashlib.sha256(str(REPOSITORY).encode()).hexdigest()[:8]
 
 
 class ToolError(Exception):
-    """Something failed or is not there; the message says what to do."""
+    """A tool failed or is missing. The message says what to do."""
 
 
 def run(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str] | None = None) -> None:
-    """Run a command to its end with its output shown; a failure is a ToolError."""
+    """Run a command with its output shown. Raise ToolError if it fails."""
     code = subprocess.run(command, cwd=cwd, env={**os.environ, **(env or {})}, check=False).returncode
     if code != 0:
         raise ToolError(f"exit code {code} from: {shlex.join(map(str, command))}")
 
 
 def lines(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str] | None = None) -> Iterator[str]:
-    """Run a command to its end and yield each line that it writes, when it does; a failure is a ToolError."""
+    """Run a command and yield its output lines as they arrive. Raise ToolError if it fails."""
     with subprocess.Popen(
         command,
         cwd=cwd,
@@ -53,12 +53,12 @@ def lines(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str] 
 
 
 def say(line: str) -> None:
-    """Show a line at once and in one piece, while others write as well."""
+    """Print a line in one write, so that parallel jobs do not split it."""
     print(line, end="", flush=True)
 
 
 def output(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str] | None = None) -> str:
-    """Run a command to its end and return what it wrote; a failure is a ToolError that holds all of it."""
+    """Run a command and return its output. Raise ToolError with the output if it fails."""
     result = subprocess.run(
         command,
         cwd=cwd,
@@ -74,7 +74,7 @@ def output(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str]
 
 
 def attempt(title: str, job: Callable[[], None]) -> bool:
-    """Do a job below a title and say whether it passed: what comes after is done in any case."""
+    """Run a job under a heading and return whether it passed."""
     print(f"\n--- {title}", flush=True)
     started = time.monotonic()
     try:
@@ -87,32 +87,32 @@ def attempt(title: str, job: Callable[[], None]) -> bool:
 
 
 def attempt_all(jobs: Mapping[str, Callable[[], None]]) -> bool:
-    """Do all jobs, each below its title, and say whether all passed."""
+    """Run all jobs in sequence and return whether all passed."""
     results = [attempt(title, job) for title, job in jobs.items()]
     return all(results)
 
 
-def attempt_side_by_side(jobs: Mapping[str, Callable[[], str]]) -> bool:
-    """Do all jobs, two at a time, show what each wrote below its title, and say whether all passed."""
+def attempt_in_parallel(jobs: Mapping[str, Callable[[], str]]) -> bool:
+    """Run all jobs, two at a time, print their output, and return whether all passed."""
     with ThreadPoolExecutor(max_workers=2) as pool:
         runs = {title: pool.submit(timed, job) for title, job in jobs.items()}
         return attempt_all({title: partial(show, run) for title, run in runs.items()})
 
 
 def timed(job: Callable[[], str]) -> str:
-    """Do a job and return what it wrote, and how long it took: it is shown later."""
+    """Run a job and return its output and duration."""
     started = time.monotonic()
     written = job()
-    return f"{written.rstrip()}\nafter {time.monotonic() - started:.1f} s beside others"
+    return f"{written.rstrip()}\nafter {time.monotonic() - started:.1f} s in parallel with other jobs"
 
 
 def show(run: Future[str]) -> None:
-    """Print what a job wrote, when it is over."""
+    """Wait for a job and print its output."""
     print(run.result())
 
 
 def main(job: Callable[[], bool]) -> None:
-    """Run a program of these tools: its exit code is 0 where the job says that all passed."""
+    """Run a tool's main function, and exit with 0 if it returns true."""
     try:
         sys.exit(0 if job() else 1)
     except ToolError as error:
@@ -125,23 +125,23 @@ def chosen(variable: str, default: list[str]) -> list[str]:
 
 
 def tracked_files() -> list[str]:
-    """Return what a commit of the work tree would hold, as git sees it. The owner of the checkout may be someone else."""
+    """Return the tracked and unignored files, even if another user owns the checkout."""
     command = ["git", "-c", "safe.directory=*", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     listing = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=True).stdout
     return [name for name in listing.split("\0") if name and os.path.lexists(REPOSITORY / name)]
 
 
-def empty_folder(name: str) -> Path:
-    """Return a work folder of this name with nothing in it."""
-    folder = WORK / name
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
-    return folder
+def empty_directory(name: str) -> Path:
+    """Return an empty work directory."""
+    directory = WORK / name
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    return directory
 
 
 def copy_tree(name: str) -> Path:
-    """Copy the work tree to where Ansible expects a collection, and return the collection's folder."""
-    collection = empty_folder(name) / "ansible_collections" / "dbfleet" / "upgrade"
+    """Copy the work tree to where Ansible expects a collection, and return the collection's directory."""
+    collection = empty_directory(name) / "ansible_collections" / "dbfleet" / "upgrade"
     for file in tracked_files():
         target = collection / file
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -150,25 +150,25 @@ def copy_tree(name: str) -> Path:
 
 
 def collections_path(collection: Path) -> Path:
-    """Return the folder that holds ansible_collections."""
+    """Return the directory that holds ansible_collections."""
     return collection.parents[2]
 
 
 def ansible_settings(tools: Path, collections: Path) -> dict[str, str]:
-    """Return the environment in which Ansible's programs find each other and the collection, and no others."""
+    """Return an environment with this Ansible and only this collection."""
     return {
         "ANSIBLE_COLLECTIONS_PATH": str(collections),
         "ANSIBLE_HOME": str(WORK / "ansible"),
         "PATH": os.pathsep.join([str(tools), os.environ.get("PATH", os.defpath)]),
-        # The Makefile keeps bytecode out of the checkout. Installed, the collection has its own, which saves a second of every run.
+        # The Makefile disables bytecode to keep the checkout clean. In a copy it is harmless and saves a second per run.
         "PYTHONDONTWRITEBYTECODE": "",
     }
 
 
 def packed_once(collections: Path) -> dict[str, str]:
-    """Return the environment in which runs share what Ansible packs of the modules, in place of packing each again.
+    """Return an environment in which playbook runs share their AnsiballZ cache.
 
-    For upgrades alone: in what is measured or shown, a run takes as long as the user's.
+    Only for tests: benchmarks and the demo must take as long as a user's run.
     """
     plugins = REPOSITORY / "tests" / "tools" / "callback_plugins"
     shared = collections / "packed"

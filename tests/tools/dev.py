@@ -47,7 +47,7 @@ def run_units():
         "--import-mode=importlib",
         "--numprocesses=auto",
         "--dist=loadfile",
-        f"--ignore-glob={units.OF_THE_LAB}",
+        f"--ignore-glob={units.LAB_TESTS}",
     ]
     settings = {
         **units.scratch(),

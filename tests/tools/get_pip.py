@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What ansible-test runs as get-pip: install with the pip that Python itself brings, on Python 2.7 as on 3.14."""
+"""Replaces get-pip for ansible-test with Python's bundled pip. Runs on Python 2.7 to 3.14."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,7 +12,7 @@ import os
 import runpy
 import sys
 
-# Debian keeps the wheels of its Pythons in one folder of the system.
+# Debian keeps the wheels of its Pythons in one directory of the system.
 FOLDERS = [os.path.join(os.path.dirname(ensurepip.__file__), "_bundled"), "/usr/share/python-wheels"]
 
 

@@ -15,7 +15,7 @@ import common
 import venvs
 
 PLUGINS = "ansible_collections/dbfleet/upgrade/plugins"
-# Folders of plugins that mypy checks; those that run on nodes have their types in comments.
+# Directories of plugins that mypy checks; those that run on nodes have their types in comments.
 TYPED_PLUGINS = ["action", "callback", "filter", "module_utils", "modules", "plugin_utils"]
 
 
@@ -39,10 +39,10 @@ def check_types(mypy: Path, collection: Path) -> None:
 
 
 def check_shell(shellcheck: Path, collection: Path) -> None:
-    """Run shellcheck over all shell scripts, where there are any."""
+    """Run shellcheck on all shell scripts."""
     scripts = shell_scripts(collection)
     if scripts:
-        # SC1091: a file that a script reads on its node is not here to be followed.
+        # SC1091: sourced files exist only on the nodes.
         common.run(shellcheck, "--exclude=SC1091", *scripts, cwd=collection)
 
 

@@ -1,9 +1,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run Molecule's scenarios, two at a time, in a copy of the tree. SCENARIO="influxdb" narrows them.
+"""Run the Molecule scenarios in parallel, in a copy of the tree. SCENARIO="influxdb" selects some.
 
-What a scenario finds in its environment: DBFLEET_LAB, the lab's program; ANSIBLE_COLLECTIONS_PATH, where the copy is
-installed as dbfleet.upgrade; and a MOLECULE_EPHEMERAL_DIRECTORY of its own.
+Each scenario gets DBFLEET_LAB (the lab command), ANSIBLE_COLLECTIONS_PATH (the copy) and its own
+MOLECULE_EPHEMERAL_DIRECTORY.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def scenarios(tree: Path) -> list[str]:
     missing = sorted(set(wanted).difference(found))
     if missing or not wanted:
         raise ToolError(
-            f"no such scenario: {', '.join(missing) or '(none asked for)'}; there are: {', '.join(found) or 'none'}"
+            f"unknown scenario: {', '.join(missing) or '(none selected)'}; available: {', '.join(found) or 'none'}"
         )
     return wanted
 
@@ -46,7 +46,7 @@ def run_scenario(tools: Path, tree: Path, name: str) -> None:
         **common.packed_once(common.collections_path(tree)),
         "MOLECULE_COMMAND_BORDERS": "false",
         "DBFLEET_LAB": str(common.REPOSITORY / "tests" / "lab" / "lab"),
-        "MOLECULE_EPHEMERAL_DIRECTORY": str(common.empty_folder(f"molecule-{name}")),
+        "MOLECULE_EPHEMERAL_DIRECTORY": str(common.empty_directory(f"molecule-{name}")),
     }
     config = tree / ".config" / "molecule" / "config.yml"
     base: list[str | Path] = ["--base-config", config] if config.exists() else []
@@ -55,7 +55,7 @@ def run_scenario(tools: Path, tree: Path, name: str) -> None:
 
 
 def molecule() -> bool:
-    """Run all scenarios asked for."""
+    """Run the selected scenarios."""
     tools = venvs.environment("molecule") / "bin"
     tree = common.copy_tree("molecule")
     jobs = {f"scenario {name}": partial(run_scenario, tools, tree, name) for name in scenarios(tree)}

@@ -1,10 +1,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run phases, each a target of the Makefile, and end with a table of their times.
+"""Run Makefile targets as phases and print a table of timings.
 
-phases.py NAME[:PREREQUISITE][+NAME[:PREREQUISITE]]... runs them in this order, and side by side those that a "+" joins. A
-failure stops nothing but the phases that name it as their prerequisite; those count as failed. What failed is said again
-below the table: a CI may show nothing but the end.
+Usage: phases.py NAME[:PREREQUISITE][+NAME[:PREREQUISITE]]...
+
+Phases joined by "+" run in parallel. A failure skips only the phases that depend on it, which count as failed. Errors
+are repeated below the table, because CI may show only the end of the log.
 """
 
 from __future__ import annotations
@@ -19,9 +20,9 @@ from dataclasses import dataclass
 import common
 
 FAILURE = re.compile(r"\b(FAILED|ERROR|fatal:)")
-"""What pytest, Ansible and these tools write in a line that says what failed."""
+"""Matches the error lines of pytest, Ansible and these tools."""
 REPEATED = 5
-"""The number of such lines that are said again for a phase, the last ones."""
+"""How many of a phase's last error lines are repeated."""
 
 
 @dataclass(frozen=True)
@@ -34,7 +35,7 @@ class Phase:
 
 @dataclass(frozen=True)
 class Row:
-    """How a phase went. seconds: how long it took. failures: the last lines that say what failed."""
+    """A phase's result, duration and last error lines."""
 
     name: str
     result: str
@@ -43,7 +44,7 @@ class Row:
 
 
 def parse(words: list[str]) -> list[list[Phase]]:
-    """Return the phases, those together that go side by side. A prerequisite comes before: one that never ran cannot have passed."""
+    """Return the groups of parallel phases. A prerequisite must be in an earlier group."""
     earlier: set[str] = set()
     groups = []
     for word in words:
@@ -73,7 +74,7 @@ def run_phases(groups: list[list[Phase]]) -> list[Row]:
 
 
 def run_phase(name: str, mark: bool) -> Row:
-    """Run one target. mark: begin each line of its output with its name, for others write as well."""
+    """Run one target. With `mark`, prefix each output line with its name."""
     started = time.monotonic()
     failures: deque[str] = deque(maxlen=REPEATED)
     passed = common.attempt(name, lambda: make(name, f"{name:<8} | " if mark else "", failures))
@@ -82,7 +83,7 @@ def run_phase(name: str, mark: bool) -> Row:
 
 
 def make(target: str, mark: str, failures: deque[str]) -> None:
-    """Make a target, show each line of its output as it comes, and keep those that say what failed."""
+    """Run make, stream its output and collect the error lines."""
     for line in common.lines("make", "--no-print-directory", target, cwd=common.REPOSITORY):
         common.say(mark + line)
         if FAILURE.search(line):
@@ -90,7 +91,7 @@ def make(target: str, mark: str, failures: deque[str]) -> None:
 
 
 def summary(rows: list[Row], seconds: float) -> str:
-    """Return the table of all phases, all of which took so many seconds, what failed, and, alone on the last line, the counts."""
+    """Return the table of timings, the errors, and a last line with the counts."""
     lines = [f"{row.name:<14}{row.seconds:>9.1f}  {row.result}" for row in rows]
     failures = [f"{row.name}: {line}" for row in rows for line in row.failures]
     passed = sum(row.result == "passed" for row in rows)
@@ -109,7 +110,7 @@ def summary(rows: list[Row], seconds: float) -> str:
 
 
 def all_phases() -> bool:
-    """Run what the command line names."""
+    """Run the phases given on the command line."""
     started = time.monotonic()
     rows = run_phases(parse(sys.argv[1:]))
     print(summary(rows, time.monotonic() - started), flush=True)

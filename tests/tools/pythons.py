@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find an installed Python of a wanted release."""
+"""Find an installed Python by version."""
 
 from __future__ import annotations
 
@@ -13,22 +13,22 @@ from common import ToolError
 
 
 def candidates(version: str) -> Iterator[Path]:
-    """Yield the files that may be this Python: on PATH, under pyenv, in the system's folders."""
-    folders = [Path(folder) for folder in os.environ.get("PATH", os.defpath).split(os.pathsep) if folder]
+    """Yield the files that may be this Python: on PATH, under pyenv, in the system's directories."""
+    directories = [Path(directory) for directory in os.environ.get("PATH", os.defpath).split(os.pathsep) if directory]
     pyenv = Path(os.environ.get("PYENV_ROOT") or Path.home() / ".pyenv")
-    folders += sorted(pyenv.glob(f"versions/{version}.*/bin"), reverse=True)
-    folders += [Path("/usr/local/bin"), Path("/usr/bin")]
-    for folder in folders:
-        program = folder / f"python{version}"
+    directories += sorted(pyenv.glob(f"versions/{version}.*/bin"), reverse=True)
+    directories += [Path("/usr/local/bin"), Path("/usr/bin")]
+    for directory in directories:
+        program = directory / f"python{version}"
         if program.exists():
             yield program
 
 
-def real_program(program: Path, version: str) -> Path | None:
-    """Ask the program what it is. A pyenv shim is there for every release and works for few of them."""
-    question = "import sys; print('%d.%d %s' % (sys.version_info[0], sys.version_info[1], sys.executable))"
+def real_interpreter(program: Path, version: str) -> Path | None:
+    """Return the interpreter behind a command, or None. pyenv has shims even for versions that are not active."""
+    script = "import sys; print('%d.%d %s' % (sys.version_info[0], sys.version_info[1], sys.executable))"
     try:
-        result = subprocess.run([program, "-c", question], capture_output=True, text=True, timeout=60, check=False)
+        result = subprocess.run([program, "-c", script], capture_output=True, text=True, timeout=60, check=False)
     except (OSError, subprocess.TimeoutExpired):
         return None
     found, _space, path = result.stdout.strip().partition(" ")
@@ -36,20 +36,20 @@ def real_program(program: Path, version: str) -> Path | None:
 
 
 def find_python(version: str) -> Path:
-    """Return the real program of Python X.Y."""
+    """Return the interpreter of Python X.Y."""
     for candidate in candidates(version):
-        program = real_program(candidate, version)
+        program = real_interpreter(candidate, version)
         if program:
             return program
     raise ToolError(
         f"Python {version} was not found: no working python{version} on PATH, in ~/.pyenv/versions/{version}.*/bin "
         f"(or $PYENV_ROOT), in /usr/local/bin or in /usr/bin. Install it with 'pyenv install {version}' or from the "
-        "system's packages; to go without it, name those to use, as in: make units PYTHONS=3.11 or make sanity CORES=2.19"
+        "system's packages; or select others, for example: make units PYTHONS=3.11 or make sanity CORES=2.19"
     )
 
 
 def find_first(versions: list[str]) -> tuple[str, Path]:
-    """Return the first of several acceptable releases that is installed."""
+    """Return the first of several acceptable versions that is installed."""
     errors = []
     for version in versions:
         try:

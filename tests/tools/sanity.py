@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run ansible-test sanity on the oldest ansible-core, or with --extra on the newest. CORES="2.16 2.21" overrides both.
 
-ansible-test gets a home folder of its own: it keeps its environments there, and fetches a pip for each from a host that
-a build machine may not reach. The pip that comes with Python does instead.
+ansible-test gets its own home directory, seeded with a get-pip replacement, because build machines may not reach the
+host from which it downloads pip.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from common import ToolError
 
 CORES = ["2.16", "2.21"]
 """The oldest and the newest. Upgrades are tested on the oldest and on 2.19, which is between them."""
-# Pythons of managed nodes that a core must have looked at, beside the one it runs on itself.
+# The node Pythons that each ansible-core must check in addition to its own.
 NODE_PYTHONS = {"2.16": ["2.7", "3.6"]}
 GET_PIP = common.REPOSITORY / "tests" / "tools" / "get_pip.py"
 
 
-def home_folder(name: str, python: Path) -> Path:
-    """Return a home for ansible-test, with pip's settings and with every release of get-pip that it may ask for."""
+def home_directory(name: str, python: Path) -> Path:
+    """Return a home directory for ansible-test, with pip's settings and every get-pip version that it needs."""
     home = common.CACHE / "ansible-test" / name
     cache = home / ".ansible" / "test" / "cache"
     cache.mkdir(parents=True, exist_ok=True)
@@ -43,18 +43,18 @@ def home_folder(name: str, python: Path) -> Path:
 
 
 def pip_releases(python: Path) -> list[str]:
-    """Read out of ansible-test which releases of pip it puts into its environments."""
+    """Return the pip versions that ansible-test installs."""
     [source] = python.parents[1].glob("lib/python3*/site-packages/ansible_test/_internal/python_requirements.py")
     releases = re.findall(r"\bpip='([0-9.]+)'", source.read_text(encoding="utf-8"))
     if not releases:
-        raise ToolError(f"{source} names no release of pip in the way that pip_releases() reads")
+        raise ToolError(f"{source} has no pip version that pip_releases() recognizes")
     return releases
 
 
 def pip_settings(python: Path) -> str:
-    """Return the user's settings of pip as one file: ansible-test passes neither the environment nor the real home on."""
+    """Return the user's pip settings as one file. ansible-test passes on neither the environment nor the real home."""
     listing = subprocess.run([python, "-m", "pip", "config", "list"], capture_output=True, text=True, check=True).stdout
-    # Variables of the environment come last, as they win over files.
+    # Environment variables come last, because they override files.
     lines = sorted(listing.splitlines(), key=lambda line: line.startswith(":env:"))
     values = {name.rpartition(".")[2]: value.strip("'") for name, value in (line.split("=", 1) for line in lines)}
     values["quiet"] = "2"
@@ -65,14 +65,18 @@ def pip_settings(python: Path) -> str:
 
 
 def search_path(core: str, python: Path) -> str:
-    """Return a PATH with the Pythons wanted and without pyenv's shims, which ansible-test takes for Pythons that work."""
+    """Return a PATH with the required Pythons and without pyenv's shims, which ansible-test mistakes for interpreters."""
     wanted = [python, *map(pythons.find_python, NODE_PYTHONS.get(core, []))]
-    others = [folder for folder in os.environ.get("PATH", os.defpath).split(os.pathsep) if Path(folder).name != "shims"]
+    others = [
+        directory
+        for directory in os.environ.get("PATH", os.defpath).split(os.pathsep)
+        if Path(directory).name != "shims"
+    ]
     return os.pathsep.join([*(str(program.parent) for program in wanted), *others])
 
 
 def run_sanity(core: str, name: str, *options: str) -> str:
-    """Run sanity tests of one core in a copy of the tree, and return their output where they passed."""
+    """Run one ansible-core's sanity tests in a copy of the tree and return their output."""
     python = venvs.environment(f"core-{core}") / "bin" / "python"
     written = common.output(
         python,
@@ -82,7 +86,7 @@ def run_sanity(core: str, name: str, *options: str) -> str:
         "no",
         *options,
         cwd=common.copy_tree(f"sanity-{name}"),
-        env={"HOME": str(home_folder(name, python)), "PATH": search_path(core, python)},
+        env={"HOME": str(home_directory(name, python)), "PATH": search_path(core, python)},
     )
     skipped = re.findall(r"Skipping sanity test \S+ on Python (\S+)", written)
     left_out = sorted(set(skipped).intersection(NODE_PYTHONS.get(core, [])))
@@ -96,11 +100,11 @@ def sanity() -> bool:
     cores = common.chosen("CORES", CORES[1:] if sys.argv[1:] == ["--extra"] else CORES[:1])
     jobs = {}
     if CORES[-1] in cores:
-        # It takes as long as all others, uses one processor, and finds what that of older cores does.
+        # pylint is single-threaded and as slow as all other tests together. The newest version covers the older ones.
         jobs["pylint"] = partial(run_sanity, CORES[-1], "pylint", "--test", "pylint")
     for core in cores:
         jobs[f"sanity on ansible-core {core}"] = partial(run_sanity, core, core, "--skip-test", "pylint")
-    return common.attempt_side_by_side(jobs)
+    return common.attempt_in_parallel(jobs)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Do what a user does: install the built collection and its Python packages, and run its playbooks."""
+"""Install the built collection with its Python dependencies and run its playbooks, as a user would."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ import venvs
 
 @dataclass(frozen=True)
 class Installation:
-    """The collection, installed from its tarball, beside one ansible-core; nothing of the checkout is in reach."""
+    """The collection installed from its tarball, with one ansible-core and without access to the checkout."""
 
     tools: Path
     settings: Mapping[str, str]
@@ -39,7 +39,7 @@ class Installation:
         ]
 
     def start(self, command: Sequence[str], output: Path) -> subprocess.Popen[bytes]:
-        """Start a command line in a process group of its own, with both its streams in a file."""
+        """Start a command in a new process group, with stdout and stderr in a file."""
         with open(output, "wb") as stream:
             return subprocess.Popen(
                 command,
@@ -53,19 +53,19 @@ class Installation:
 
 
 def install(core: str, program: str) -> Installation:
-    """Build the collection, install it from its tarball and return it beside an ansible-core, "2.19" for example.
+    """Build and install the collection for an ansible-core version such as "2.19".
 
-    program: who asks; each has an installation of its own, for they may run at the same time.
+    `program` names the caller, so that concurrent callers get separate installations.
     """
     tools = venvs.environment(f"run-{core}") / "bin"
-    folder = common.empty_folder(f"user-{core}-{program}")
+    directory = common.empty_directory(f"user-{core}-{program}")
     with tempfile.TemporaryDirectory() as builds:
         tarball = package.build(tools, Path(builds), program)
-        package.install(tools, tarball, folder)
+        package.install(tools, tarball, directory)
     settings = {
-        **common.ansible_settings(tools, folder),
+        **common.ansible_settings(tools, directory),
         "ANSIBLE_PIPELINING": "1",
         "ANSIBLE_FORCE_COLOR": "0",
         "ANSIBLE_NOCOLOR": "1",
     }
-    return Installation(tools, settings, folder)
+    return Installation(tools, settings, directory)

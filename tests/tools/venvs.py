@@ -1,11 +1,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make the virtual environments the tools run in, each on first use.
+"""Create the tools' virtual environments on first use.
 
-An environment is described by tests/requirements/NAME.txt, whose "# python:" line lists the Pythons it may use, best
-first. It lives in the cache under a name that holds a digest of the requirements, so a change makes a new one.
+tests/requirements/NAME.txt defines an environment; its "# python:" line lists the supported Pythons, preferred first.
+The cached directory's name contains a digest of the requirements, so a change creates a new environment.
 
-On the command line: venvs.py NAME [PYTHON] prints the environment's bin folder.
+venvs.py NAME [PYTHON] prints the environment's bin directory.
 """
 
 from __future__ import annotations
@@ -50,50 +50,50 @@ def environment(name: str, version: str | None = None, owner: str = "") -> Path:
     """Return the directory of an environment, and create it if needed. Each owner gets a separate one."""
     version, python = pythons.find_first([version] if version else acceptable_pythons(name))
     digest = hashlib.sha256((owner + str(python) + read_requirements(requirement_file(name))).encode()).hexdigest()[:12]
-    folder = common.CACHE / "venv" / f"{name}-py{version}-{digest}"
-    folder.parent.mkdir(parents=True, exist_ok=True)
-    with open(f"{folder}.lock", "w", encoding="utf-8") as lock:
+    directory = common.CACHE / "venv" / f"{name}-py{version}-{digest}"
+    directory.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{directory}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / STAMP).exists():
-            print(f"making the environment {folder.name}", file=sys.stderr, flush=True)
-            shutil.rmtree(folder, ignore_errors=True)
-            make(folder, version, python, requirement_file(name))
-            (folder / STAMP).touch()
-    return folder
+        if not (directory / STAMP).exists():
+            print(f"creating the environment {directory.name}", file=sys.stderr, flush=True)
+            shutil.rmtree(directory, ignore_errors=True)
+            make(directory, version, python, requirement_file(name))
+            (directory / STAMP).touch()
+    return directory
 
 
-def make(folder: Path, version: str, python: Path, requirements: Path) -> None:
-    """Make an environment and install what it needs: by uv, which takes a third of pip's time, or by pip where uv does not go."""
+def make(directory: Path, version: str, python: Path, requirements: Path) -> None:
+    """Create an environment and install its requirements with uv, which is three times as fast, or else with pip."""
     if tuple(map(int, version.split("."))) < (3, 8):
-        # The pip of an old Python is too old for today's indexes: virtualenv brings a newer one.
+        # An old Python's pip cannot use current indexes. virtualenv provides a newer one.
         maker = environment("core-2.16") / "bin" / "python"
-        common.run(maker, "-m", "virtualenv", "--quiet", "--python", python, folder)
+        common.run(maker, "-m", "virtualenv", "--quiet", "--python", python, directory)
     elif requirements == requirement_file("uv"):
         if subprocess.run([python, "-c", "import ensurepip"], capture_output=True, check=False).returncode != 0:
             install_packages(f"python{version}-venv")
-        common.run(python, "-m", "venv", folder)
+        common.run(python, "-m", "venv", directory)
     else:
         uv: list[str | Path] = [environment("uv") / "bin" / "uv", "--quiet", "--cache-dir", common.CACHE / "uv"]
-        common.run(*uv, "venv", "--seed", "--python", python, folder)
-        install = [*uv, "pip", "install", "--compile-bytecode", "--python", folder]
+        common.run(*uv, "venv", "--seed", "--python", python, directory)
+        install = [*uv, "pip", "install", "--compile-bytecode", "--python", directory]
         if subprocess.run([*install, "--requirement", requirements], check=False).returncode == 0:
             return
-        print("uv could not; pip tries, whose settings uv does not read", file=sys.stderr, flush=True)
-    pip: list[str | Path] = [folder / "bin" / "python", "-m", "pip", "--disable-pip-version-check", "install", "-qq"]
+        print("uv failed; retrying with pip, whose settings uv does not read", file=sys.stderr, flush=True)
+    pip: list[str | Path] = [directory / "bin" / "python", "-m", "pip", "--disable-pip-version-check", "install", "-qq"]
     common.run(*pip, "--requirement", requirements)
 
 
 def install_packages(*packages: str) -> None:
     """Install Debian packages; Debian's Python keeps venv in a package of its own."""
     if not shutil.which("apt-get"):
-        raise ToolError(f"{', '.join(packages)}: please install; there is no apt-get here to do it with")
+        raise ToolError(f"apt-get is not available; install {', '.join(packages)} manually")
     root = ["env"] if os.geteuid() == 0 else ["sudo", "env"]
     common.run(*root, "DEBIAN_FRONTEND=noninteractive", "apt-get", "update", "-qq")
     common.run(*root, "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq", "-y", *packages)
 
 
 def show() -> bool:
-    """Print the bin folder of the environment that the command line names."""
+    """Print the bin directory of the environment that the command line names."""
     if not 2 <= len(sys.argv) <= 3:
         raise ToolError("usage: venvs.py NAME [PYTHON]")
     print(environment(*sys.argv[1:]) / "bin")

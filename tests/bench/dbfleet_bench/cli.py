@@ -21,17 +21,17 @@ from dbfleet_bench.result import Result
 
 
 def bench() -> bool:
-    """Measure, and keep and show the results. A missed target is told; only what could not be run fails."""
+    """Run the benchmarks, then save and print the results. A missed target is reported but is not a failure."""
     options = parse(sys.argv[1:])
     folder: Path = options.output.absolute()
     folder.mkdir(parents=True, exist_ok=True)
     there = Bench(user.install(options.core, "bench"), Path(lab("packages")), folder)
-    keep(measure(there, options), folder)
+    save(measure(there, options), folder)
     return True
 
 
 def measure(there: Bench, options: argparse.Namespace) -> Result:
-    """Measure everything, and note how busy the machine was before and after."""
+    """Run the selected benchmarks, and record the load average before and after."""
     before, repeat = machine.load(), options.repeat
     down = [downtime.measure(there, repeat, release) for release in options.releases]
     rpm = [downtime.measure(there, repeat, release, RpmFleet) for release in options.rpm]
@@ -47,7 +47,7 @@ def measure(there: Bench, options: argparse.Namespace) -> Result:
     return Result(6, repeat, facts, down, rpm, [away for away, _size in clusters], copying, costs, out, growth, moved)
 
 
-def keep(result: Result, folder: Path) -> None:
+def save(result: Result, folder: Path) -> None:
     """Write bench.json and bench.md, and print the latter."""
     text = page.render(result)
     (folder / "bench.json").write_text(json.dumps(dataclasses.asdict(result), indent=2) + "\n", encoding="utf-8")
@@ -57,31 +57,29 @@ def keep(result: Result, folder: Path) -> None:
 
 def parse(words: list[str]) -> argparse.Namespace:
     """Read the command line."""
-    parser = argparse.ArgumentParser(prog="tests/bench/run", description="How long upgrades take, and what they cost.")
+    parser = argparse.ArgumentParser(prog="tests/bench/run", description="Measure downtime and controller cost.")
     add = parser.add_argument
-    add("--repeat", type=positive, default=5, metavar="N", help="changes by each method (default: 5)")
+    add("--repeat", type=positive, default=5, metavar="N", help="runs per method (default: 5)")
     for name, kind, default, metavar, what in (
-        ("--releases", releases(RELEASES), list(RELEASES), "V,...", "releases of InfluxDB to upgrade from"),
-        ("--rpm", releases(RpmFleet.releases), list(RpmFleet.releases), "V,...", "the same where rpm manages packages"),
-        ("--data", counts, [1, 2048], "MIB,...", "what nodes of InfluxDB 0.7.3 hold besides the lab's data"),
-        ("--nodes", counts, [1, 3, 10], "N,...", "fleets for the costs of a run"),
-        ("--data-nodes", cluster_sizes, [6], "N,...", "data nodes of the clusters of InfluxDB to upgrade"),
+        ("--releases", releases(RELEASES), list(RELEASES), "V,...", "InfluxDB versions to upgrade from"),
+        ("--rpm", releases(RpmFleet.releases), list(RpmFleet.releases), "V,...", "the same on rpm nodes"),
+        ("--data", counts, [1, 2048], "MIB,...", "data sizes for InfluxDB 0.7.3"),
+        ("--nodes", counts, [1, 3, 10], "N,...", "fleet sizes for the controller cost"),
+        ("--data-nodes", cluster_sizes, [6], "N,...", "InfluxDB cluster sizes"),
         (
             "--couchdb",
             releases(couchdb.RELEASES),
             list(couchdb.RELEASES),
             "V,...",
-            "releases of CouchDB to upgrade from",
+            "CouchDB versions to upgrade from",
         ),
-        ("--copies", counts, [8, 64, 512], "N,...", "copies of shards for the cost of the sync gate, about"),
+        ("--copies", counts, [8, 64, 512], "N,...", "approximate replica counts for cloudant_sync"),
     ):
         shown = ",".join(map(str, default))
         add(name, type=kind, default=default, metavar=metavar, help=f'{what} (default: {shown}; "": none)')
-    add(
-        "--transfer", type=positive, metavar="N", help="thousands of values to bring into a cluster of genuine packages"
-    )
+    add("--transfer", type=positive, metavar="N", help="thousands of values to transfer; needs vendor packages")
     add("--core", default=os.environ.get("CORE", "2.19"), help="ansible-core of the controller (default: 2.19)")
-    add("--output", type=Path, default=common.CACHE / "bench", help="folder for the results (default: %(default)s)")
+    add("--output", type=Path, default=common.CACHE / "bench", help="output directory (default: %(default)s)")
     return parser.parse_args(words)
 
 
@@ -90,15 +88,15 @@ def counts(text: str) -> list[int]:
 
 
 def cluster_sizes(text: str) -> list[int]:
-    """Return numbers of data nodes: each cluster shows two methods, each on a node of its own."""
+    """Parse the cluster sizes. Each cluster needs two data nodes, one per manual method."""
     found = counts(text)
     if 1 in found:
-        raise argparse.ArgumentTypeError(f"expected two data nodes at least, found {text!r}")
+        raise argparse.ArgumentTypeError(f"expected at least two data nodes, found {text!r}")
     return found
 
 
 def releases(known: Iterable[str]) -> Callable[[str], list[str]]:
-    """Return what reads a list of releases of a product."""
+    """Return a parser for a list of known versions."""
 
     def read(text: str) -> list[str]:
         found = [word for word in text.split(",") if word]
@@ -111,5 +109,5 @@ def releases(known: Iterable[str]) -> Callable[[str], list[str]]:
 
 def positive(word: str) -> int:
     if not word.isdigit() or int(word) == 0:
-        raise argparse.ArgumentTypeError(f"expected whole numbers from 1, found {word!r}")
+        raise argparse.ArgumentTypeError(f"expected a positive integer, found {word!r}")
     return int(word)

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long the data nodes of a cluster of InfluxDB give no answer, one after the other, and what the upgrade of all costs."""
+"""Downtime per data node and controller cost of a rolling InfluxDB Cluster upgrade."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from typing import Any, ClassVar
 from common import ToolError
 
 from dbfleet_bench import cost
-from dbfleet_bench.comparison import FLOOR, Method, Sample, in_turn, swap_steps
-from dbfleet_bench.downtime import Downtime, judge
+from dbfleet_bench.comparison import FLOOR, Method, Sample, interleaved, swap_steps
+from dbfleet_bench.downtime import Downtime, evaluate
 from dbfleet_bench.fleets import Bench, Fleet, fleet
 from dbfleet_lab.clients import Prober
 from dbfleet_lab.influx import Influx
@@ -23,7 +23,7 @@ META_NODES = 3
 STAGED_PACKAGE = "/root/influxdb-data.deb"
 INSTALL = f"{Fleet.install} {STAGED_PACKAGE}"
 INTERVAL = 0.02
-"""Seconds between two questions to a node: there are many nodes, and one machine for them and for the client."""
+"""Seconds between probes. Longer than for a single server, because all nodes and probes share one machine."""
 
 
 @dataclass(frozen=True)
@@ -37,14 +37,14 @@ class Cluster(Fleet):
     releases: ClassVar[Mapping[str, Sequence[str]]] = {RELEASE: ()}
 
     def upgrade(self, **more: Any) -> list[str]:
-        """Return the command line for all nodes; the lab's inventory says which package is a node's."""
+        """Return the command that upgrades all nodes. The inventory assigns each node its package."""
         of_its_kind = f"{{{{ influxdb_enterprise_package }}}}_{self.new}_amd64.deb"
         return super().upgrade(fleet_package={"file": str(self.bench.packages / of_its_kind)}, **more)
 
 
 @dataclass(frozen=True)
 class DataNode:
-    """One data node of a cluster, the others being in service."""
+    """One data node, upgraded while the others keep serving."""
 
     cluster: Cluster
     index: int
@@ -63,7 +63,7 @@ def stage(node: DataNode) -> None:
 
 
 def prepare_floor(node: DataNode) -> None:
-    """Install while the old program still runs."""
+    """Install the package while the old binary keeps running."""
     stage(node)
     node.ssh(f"{INSTALL} && systemctl daemon-reload")
 
@@ -77,23 +77,23 @@ def floor(node: DataNode) -> None:
 
 
 def upgrade_all(node: DataNode) -> None:
-    """The collection upgrades the whole cluster, this node among the others."""
+    """Upgrade the whole cluster with the collection."""
     node.cluster.run(node.cluster.upgrade())
 
 
 COLLECTION = Method("collection", "dbfleet.upgrade.influxdb_enterprise", lambda _node: None, upgrade_all)
 ONE_BY_ONE = [
     Method("by_hand", "by hand: stop, install, start", stage, by_hand),
-    Method(FLOOR, "installed before, then one restart (the floor)", prepare_floor, floor),
+    Method(FLOOR, "installed before, then one restart (lower bound)", prepare_floor, floor),
 ]
 
 
 def measure(bench: Bench, data_nodes: int) -> tuple[Downtime, cost.Size]:
-    """Upgrade the data nodes of one cluster by hand, in turns, and another cluster as a whole."""
+    """Upgrade one cluster with alternating manual methods, and another with the collection."""
     samples = []
     with fleet(bench, Cluster, data_nodes, f"cluster-{data_nodes}-one-by-one", RELEASE) as cluster:
         for index in range(data_nodes):
-            method = in_turn(ONE_BY_ONE, index)[0]
+            method = interleaved(ONE_BY_ONE, index)[0]
             node = DataNode(cluster, index)
             method.prepare(node)
             with Prober(node.address, interval=INTERVAL) as prober:
@@ -105,11 +105,11 @@ def measure(bench: Bench, data_nodes: int) -> tuple[Downtime, cost.Size]:
             watched = [stack.enter_context(Prober(address, interval=INTERVAL)) for address in cluster.addresses]
             size = cost.measure_fleet(cluster, META_NODES + data_nodes)
         samples += [sample(DataNode(cluster, index), COLLECTION, prober) for index, prober in enumerate(watched)]
-    return judge(samples, [*ONE_BY_ONE, COLLECTION], RELEASE, Cluster.new), size
+    return evaluate(samples, [*ONE_BY_ONE, COLLECTION], RELEASE, Cluster.new), size
 
 
 def sample(node: DataNode, method: Method[DataNode], prober: Prober) -> Sample:
-    """Return for how long a node gave no answer, once it is seen to have the new release."""
+    """Check that a node runs the new version and return its downtime."""
     version = Influx(node.address).wait()
     if not version.endswith(node.cluster.new) or not prober.outages:
         raise ToolError(

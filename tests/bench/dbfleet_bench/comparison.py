@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What measurements of several ways to do the same have in common: they take turns, and their medians are compared."""
+"""Interleaves upgrade methods and compares their medians."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from typing import Any, Generic, TypeVar
 from dbfleet_bench.fleets import Fleet
 
 FLOOR = "floor"
-"""The name of the method that does nothing but what no method can do without."""
+"""The lower bound: the method that performs only the unavoidable steps."""
 
 Changed = TypeVar("Changed")
 
 
 @dataclass(frozen=True)
 class Method(Generic[Changed]):
-    """prepare is not measured, change is."""
+    """An upgrade method. Only `change` is timed."""
 
     name: str
     title: str
@@ -30,17 +30,17 @@ class Method(Generic[Changed]):
 
 @dataclass(frozen=True)
 class Sample:
-    """One change of one node, as seen from outside."""
+    """One measured upgrade of one node."""
 
     method: str
     seconds: float
     steps: dict[str, float]
-    """Seconds of each step of the collection's swap, as the node noted them; of no other method are they known."""
+    """Seconds per swap step, as recorded on the node. Only the collection has these."""
 
 
 @dataclass(frozen=True)
 class Summary:
-    """All changes by one method, in seconds; ratio is that of the medians, to the floor's or what is in its place."""
+    """Statistics of one method in seconds. `ratio` is its median divided by the baseline's."""
 
     name: str
     title: str
@@ -51,8 +51,8 @@ class Summary:
     ratio: float
 
 
-def in_turn(methods: Sequence[Method[Changed]], turn: int) -> list[Method[Changed]]:
-    """Return all methods, each turn beginning with another one: a drift of the machine hits all alike."""
+def interleaved(methods: Sequence[Method[Changed]], turn: int) -> list[Method[Changed]]:
+    """Return the methods in rotating order, so that machine drift affects all equally."""
     first = turn % len(methods)
     return [*methods[first:], *methods[:first]]
 
@@ -75,7 +75,7 @@ def ratio(methods: Sequence[Summary], name: str, base: str) -> float:
     return medians[name] / medians[base]
 
 
-def typical_steps(samples: Sequence[Sample]) -> dict[str, float]:
+def median_steps(samples: Sequence[Sample]) -> dict[str, float]:
     """Return the median of every step, in the order of the steps."""
     taken = [sample.steps for sample in samples if sample.steps]
     names = dict.fromkeys(name for steps in taken for name in steps)

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a whole run costs the controller: time, processor and memory."""
+"""Wall time, CPU time and memory of a run on the controller."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from dbfleet_bench.fleets import Bench, Fleet, fleet
 
 PROC = Path("/proc")
 PAUSE = 0.25
-"""Seconds between two looks at the processes: looking costs processor time of the same machine."""
+"""Seconds between memory samples. Sampling competes with the run for CPU."""
 
 
 @dataclass(frozen=True)
@@ -23,16 +23,16 @@ class Cost:
 
     seconds: float
     cpu_seconds: float
-    """Of ansible-playbook and every child that was waited for; SSH masters, which outlive the run, are not in it."""
+    """Covers ansible-playbook and its reaped children, but not the SSH masters, which outlive the run."""
     peak_mib: float
-    """The largest sum over all processes of the run at one time; what they share is counted once (PSS)."""
+    """Peak total PSS of the run's processes."""
     largest_mib: float
     """Resident memory of the largest single process."""
 
 
 @dataclass(frozen=True)
 class Size:
-    """A fleet of so many nodes: its upgrade, the same command again with nothing left to do, and Ansible's ping to compare with."""
+    """Costs for one fleet size: the upgrade, an idle second run, and Ansible's ping as a baseline."""
 
     playbook: str
     nodes: int
@@ -48,7 +48,7 @@ def measure(bench: Bench, nodes: int) -> Size:
 
 
 def measure_fleet(many: Fleet, nodes: int) -> Size:
-    """Do the same on a fleet that is there."""
+    """Upgrade an existing fleet twice, and ping it."""
     ping = [str(many.bench.installation.tools / "ansible"), "all", "-m", "ping", "-i", str(many.inventory)]
     commands = {"upgrade": many.upgrade(), "again": many.upgrade(), "ping": ping}
     runs = {name: measure_run(many, command, name) for name, command in commands.items()}
@@ -66,7 +66,7 @@ def measure_run(many: Fleet, command: list[str], name: str) -> Cost:
 
 
 class Sampler:
-    """Looks at all descendants of a process, again and again, and remembers the most memory they had together."""
+    """Samples the total memory of a process's descendants and keeps the peak."""
 
     def __init__(self, parent: int) -> None:
         self.peak_mib = 0.0
@@ -99,7 +99,7 @@ def descendants(parent: int) -> set[int]:
 
 
 def parent_of(process: Path) -> int:
-    """Return the parent's number; 0 for a process that is gone. The name, in brackets, may hold anything."""
+    """Return the parent's PID, or 0 if the process has exited. The name in parentheses may contain any character."""
     try:
         return int((process / "stat").read_text(errors="replace").rpartition(")")[2].split()[1])
     except OSError:
@@ -107,7 +107,7 @@ def parent_of(process: Path) -> int:
 
 
 def proportional_mib(pid: int) -> float:
-    """Return a process's memory, with what it shares divided among those who share it; 0 for one that is gone."""
+    """Return a process's PSS in MiB, or 0 if it has exited."""
     try:
         lines = (PROC / str(pid) / "smaps_rollup").read_text().splitlines()
     except OSError:

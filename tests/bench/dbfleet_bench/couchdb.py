@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters of CouchDB, and the ways to upgrade one of their nodes. Whatever can be done in service is done before the clock starts."""
+"""Methods of upgrading one CouchDB node. Steps that need no downtime are not timed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ INSTALL = f"{Fleet.install} {STAGED_PACKAGE}"
 
 @dataclass(frozen=True)
 class Cluster(Fleet):
-    """Nodes that are one cluster, behind a balancer."""
+    """A cluster behind a load balancer."""
 
     product: ClassVar[str] = "couchdb"
     playbook_name: ClassVar[str] = "cloudant_db"
@@ -32,7 +32,7 @@ class Cluster(Fleet):
 
 @dataclass(frozen=True)
 class Member:
-    """The node of a cluster that is to be upgraded, the others being in service."""
+    """One node, upgraded while the others keep serving."""
 
     cluster: Cluster
     gate: Gate
@@ -52,12 +52,12 @@ class Member:
     def set_maintenance(self, value: str) -> None:
         self.couch.put("_node", "_local", "_config", "couchdb", "maintenance_mode", body=value)
 
-    def wait_until_whole(self) -> None:
-        """Wait until all nodes are in service, know each other and hold the same."""
+    def wait_until_healthy(self) -> None:
+        """Wait until all nodes are serving, connected and in sync."""
         self._wait(None)
 
     def wait_until_synced(self, name: str) -> None:
-        """Wait until the node, in maintenance under its Erlang name, holds what the others do, and they what it does."""
+        """Wait until the node, in maintenance mode, is in sync with its peers in both directions."""
         self._wait(name)
 
     def _wait(self, name: str | None) -> None:
@@ -81,7 +81,7 @@ def by_hand(member: Member) -> None:
 
 
 def floor(member: Member) -> None:
-    """Do nothing but what no upgrade can do without, with a proof as exact as the collection's."""
+    """Perform only the unavoidable steps, with the same sync check as the collection."""
     name = member.couch.get("_node", "_local")["name"]
     member.set_maintenance("true")
     member.ssh(f"systemctl stop couchdb && {INSTALL} && systemctl start couchdb")
@@ -90,11 +90,11 @@ def floor(member: Member) -> None:
 
 
 def nothing(_member: Member) -> None:
-    """The collection stages what it needs by itself, while the node serves."""
+    """Prepare nothing: the collection does its own staging."""
 
 
 def collection(member: Member) -> None:
-    """Upgrade this node alone; the way back is given, for without one the collection refuses."""
+    """Upgrade only this node. The collection requires a rollback package."""
     cluster = member.cluster
     way_back = {"file": str(cluster.package(cluster.release))}
     cluster.run(cluster.upgrade(fleet_hosts=f"db{member.index + 1}", fleet_rollback_package=way_back))
@@ -103,7 +103,7 @@ def collection(member: Member) -> None:
 BY_HAND = "by_hand"
 COLLECTION = Method("collection", "dbfleet.upgrade.cloudant_db", nothing, collection)
 METHODS = [
-    Method(BY_HAND, "by hand: flag, stop, install, start, wait for members and jobs, flag", prepare_by_hand, by_hand),
-    Method(FLOOR, "flag, stop, install, start, exact proof, flag (the floor)", stage, floor),
+    Method(BY_HAND, "by hand: maintenance on, stop, install, start, wait, maintenance off", prepare_by_hand, by_hand),
+    Method(FLOOR, "maintenance on, stop, install, start, sync check, maintenance off (lower bound)", stage, floor),
     COLLECTION,
 ]

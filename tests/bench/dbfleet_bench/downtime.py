@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long a client gets no answer, for each way to upgrade a node."""
+"""Client-visible downtime of each upgrade method."""
 
 from __future__ import annotations
 
@@ -16,27 +16,27 @@ from dbfleet_bench.comparison import (
     Method,
     Sample,
     Summary,
-    in_turn,
+    interleaved,
+    median_steps,
     ratio,
     summarize,
     swap_steps,
-    typical_steps,
 )
 from dbfleet_bench.fleets import NEW, Bench, Fleet, fleet
-from dbfleet_bench.methods import COLLECTION, METHODS, age
+from dbfleet_bench.methods import COLLECTION, METHODS, customize_config
 from dbfleet_lab.clients import Prober
 from dbfleet_lab.influx import Influx
 
 TARGET = 1.25
-"""The collection may be down for so many times the floor."""
+"""Maximum ratio of the collection's downtime to the lower bound."""
 
 PAUSE = 1.0
-"""Seconds the node is left alone before and after the change, for the client to see it serve."""
+"""Idle seconds before and after the upgrade, so that the probe sees the node up."""
 
 
 @dataclass(frozen=True)
 class Downtime:
-    """What was measured, and whether the collection is as near to the floor as it is to be."""
+    """The measurements, and whether the collection meets the target."""
 
     release: str
     new: str
@@ -49,21 +49,21 @@ class Downtime:
 
 
 def measure(bench: Bench, repeat: int, release: str, kind: type[Fleet] = Fleet) -> Downtime:
-    """Take turns: a drift of the machine hits all methods alike."""
+    """Measure all methods, interleaved."""
     samples = []
     for turn in range(repeat):
-        for method in in_turn(METHODS[release], turn):
+        for method in interleaved(METHODS[release], turn):
             samples.append(measure_once(bench, method, turn + 1, release, kind))
             print(f"{release} {method.name} {turn + 1}/{repeat}: down for {samples[-1].seconds:.3f} s", flush=True)
-    return judge(samples, METHODS[release], release, NEW)
+    return evaluate(samples, METHODS[release], release, NEW)
 
 
 def measure_once(bench: Bench, method: Method[Fleet], turn: int, release: str, kind: type[Fleet]) -> Sample:
-    """Change one fresh node while a client asks it every 10 ms."""
+    """Upgrade one fresh node while probing it every 10 ms."""
     with fleet(bench, kind, 1, f"{release}-{method.name}-{turn}", release) as one:
-        age(one)
+        customize_config(one)
         method.prepare(one)
-        with one.apart(), Prober(one.addresses[0]) as prober:
+        with one.pin_cores(), Prober(one.addresses[0]) as prober:
             time.sleep(PAUSE)
             method.change(one)
             version = Influx(one.addresses[0]).wait()
@@ -75,8 +75,8 @@ def measure_once(bench: Bench, method: Method[Fleet], turn: int, release: str, k
         return Sample(method.name, prober.downtime, swap_steps(one) if method is COLLECTION else {})
 
 
-def judge(samples: list[Sample], methods: Sequence[Method[Any]], release: str, new: str) -> Downtime:
-    """Compare the medians of all methods with the floor's."""
+def evaluate(samples: list[Sample], methods: Sequence[Method[Any]], release: str, new: str) -> Downtime:
+    """Compare each method's median with the lower bound."""
     found = summarize(samples, methods)
     to_floor = ratio(found, COLLECTION.name, FLOOR)
-    return Downtime(release, new, TARGET, to_floor, to_floor <= TARGET, found, typical_steps(samples))
+    return Downtime(release, new, TARGET, to_floor, to_floor <= TARGET, found, median_steps(samples))

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fleets of the lab to measure on, and the controller's processes that change them."""
+"""Lab fleets for the benchmarks, and the controller processes that upgrade them."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ LAB = common.REPOSITORY / "tests" / "lab" / "lab"
 NAME = "bench"
 NEW = "1.4.3"
 RELEASES: Mapping[str, Sequence[str]] = {"1.3.9": (), "0.11.1": ("--data", "recorded")}
-"""The releases to upgrade from, and how the lab sets up their nodes."""
+"""The versions to upgrade from, and how the lab sets up their nodes."""
 
 
 def lab(*arguments: str) -> str:
-    """Run a command of the lab and return what it printed."""
+    """Run a lab command and return its output."""
     result = subprocess.run([LAB, *arguments], capture_output=True, text=True, check=False, timeout=PATIENCE)
     if result.returncode != 0:
         raise ToolError(f"lab {' '.join(arguments)}: {result.stdout}{result.stderr}")
@@ -45,7 +45,7 @@ def lab(*arguments: str) -> str:
 
 @dataclass(frozen=True)
 class Bench:
-    """What stays the same from the first fleet to the last."""
+    """Settings shared by all benchmarks."""
 
     installation: user.Installation
     packages: Path
@@ -55,26 +55,26 @@ class Bench:
 
 @dataclass(frozen=True)
 class Fleet:
-    """Nodes of the old release with data, fresh from the lab."""
+    """Fresh lab nodes with the old version and data."""
 
     bench: Bench
     release: str
     inventory: Path
     label: str
-    """Names the output of what runs on it."""
+    """Used in the names of output files."""
     name: ClassVar[str] = NAME
     product: ClassVar[str] = "influxdb"
     playbook_name: ClassVar[str] = "influxdb"
-    """The collection's playbook for it."""
+    """The playbook that upgrades this fleet."""
     package_name: ClassVar[str] = "influxdb"
     new: ClassVar[str] = NEW
     releases: ClassVar[Mapping[str, Sequence[str]]] = RELEASES
     install: ClassVar[str] = "dpkg -i --force-confold"
-    """How a person installs a package."""
+    """The command for a manual installation."""
 
     @contextmanager
-    def apart(self) -> Iterator[None]:
-        """Give the nodes the last core and the controller the others: elsewhere it works on a machine of its own."""
+    def pin_cores(self) -> Iterator[None]:
+        """Pin the nodes to the last core and the controller to the others, to approximate separate machines."""
         cores = sorted(os.sched_getaffinity(0))
         if len(cores) < 2:
             yield
@@ -89,7 +89,7 @@ class Fleet:
 
     @cached_property
     def _nodes(self) -> list[Node]:
-        """Those with the product; balancers are not among them."""
+        """Return the database nodes, without load balancers."""
         cache = Cache.of_user()
         nodes = Fleets(cache, Podman(cache)).nodes()
         return [node for node in nodes if (node.fleet, node.product) == (self.name, self.product)]
@@ -102,7 +102,7 @@ class Fleet:
         return self.bench.packages / f"{self.package_name}_{version}_amd64.deb"
 
     def ssh(self, script: str, given: bytes = b"", node: int = 0) -> str:
-        """Run a shell script on a node, as a person does, and return what it printed."""
+        """Run a shell script on a node over SSH and return its output."""
         options = [f"-o{option}" for option in SSH_OPTIONS if not option.startswith("Control")]
         key = keys.ssh_key(Cache.of_user())
         command = ["ssh", "-i", str(key), *options, f"root@{self.addresses[node]}", script]
@@ -129,7 +129,7 @@ class Fleet:
         return [str(program), str(file), "-i", str(self.inventory), "-e", variables]
 
     def run(self, command: list[str], name: str = "run") -> Finished:
-        """Run a command line on the controller to its good end."""
+        """Run a command on the controller and require it to succeed."""
         output = self.bench.folder / "output" / f"{self.label}-{name}.txt"
         output.parent.mkdir(parents=True, exist_ok=True)
         return finish(self.bench.installation.start(command, output), output)
@@ -148,7 +148,7 @@ class RpmFleet(Fleet):
 
 @dataclass(frozen=True)
 class Finished:
-    """What the kernel says of a process that ended and of all its children that it waited for."""
+    """Resource usage of a finished process and its reaped children."""
 
     cpu_seconds: float
     largest_mib: float
@@ -156,7 +156,7 @@ class Finished:
 
 
 def finish(process: subprocess.Popen[bytes], output: Path) -> Finished:
-    """Wait for the end of a process; anything but exit code 0 is a ToolError."""
+    """Wait for a process. Raise ToolError if it fails."""
     alarm = threading.Timer(PATIENCE, os.killpg, (process.pid, signal.SIGKILL))
     alarm.daemon = True
     alarm.start()
@@ -175,7 +175,7 @@ Kind = TypeVar("Kind", bound=Fleet)
 
 @contextmanager
 def fleet(bench: Bench, kind: type[Kind], nodes: int, label: str, release: str) -> Iterator[Kind]:
-    """Start a fleet in place of the last one, and take it down in the end."""
+    """Run a fleet for the duration of the block, replacing any previous one."""
     inventory = bench.folder / f"inventory-{kind.name}.yml"
     wanted = ["--product", kind.product, "--nodes", str(nodes), "--version", release, *kind.releases[release]]
     lab("up", kind.name, *wanted, "--inventory", str(inventory))

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The process that asks the collection's gate cloudant_sync, ready before a clock starts."""
+"""Client of a cloudant_sync helper process, which starts before timing begins."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def environment(installation: user.Installation) -> dict[str, str]:
 
 
 class Gate:
-    """Answers as long as the block is not left."""
+    """Runs the helper process for the duration of the block."""
 
     def __init__(self, installation: user.Installation) -> None:
         self._installation = installation
@@ -52,7 +52,7 @@ class Gate:
         self._process.communicate(timeout=PATIENCE)
 
     def wait(self, **question: Any) -> None:
-        """Return as soon as all copies are in sync. Nodes that do not yet know each other are asked again."""
+        """Wait until all replicas are in sync. Retry while nodes are not yet connected."""
         end = time.monotonic() + PATIENCE
         while not (answer := self._ask(question))["in_sync"]:
             if time.monotonic() > end:
@@ -65,5 +65,5 @@ class Gate:
             print(json.dumps(question), file=self._process.stdin, flush=True)
         line = self._process.stdout.readline()
         if not line:
-            raise ToolError("gate.py ended; what it said stands above")
+            raise ToolError("gate.py exited; see its output above")
         return dict(json.loads(line))

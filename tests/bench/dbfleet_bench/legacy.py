@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long a server of InfluxDB 0.7 gives no answer while it becomes 0.8, and how that grows with what it holds."""
+"""Downtime of an upgrade from InfluxDB 0.7 to 0.8, by data size."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from typing import ClassVar
 
 from common import ToolError
 
-from dbfleet_bench.comparison import Method, in_turn
+from dbfleet_bench.comparison import Method, interleaved
 from dbfleet_bench.fleets import Bench, Fleet, fleet
 from dbfleet_bench.gate import PROGRAMS
 from dbfleet_lab.clients import Prober
 from dbfleet_lab.influxdb_legacy_fixture import ADMIN, LegacyInflux
 
 TARGET = 1.25
-"""With the most to copy, the collection may be down for so many times as long as with the least."""
+"""Maximum ratio of the downtime at the largest size to that at the smallest."""
 
 RELEASE = "0.7.3"
 STAGED_PACKAGE, CREDENTIALS = "/root/influxdb.deb", "/root/influxdb.curl"
@@ -27,7 +27,7 @@ SHARDS = "/opt/influxdb/shared/data/db/shard_db"
 
 @dataclass(frozen=True)
 class Server(Fleet):
-    """A server alone."""
+    """A standalone server."""
 
     product: ClassVar[str] = "influxdb_legacy"
     playbook_name: ClassVar[str] = "influxdb_legacy"
@@ -37,10 +37,10 @@ class Server(Fleet):
 
 @dataclass(frozen=True)
 class Outage:
-    """All changes of servers of one size by one method. ratio: of the median to that with the least to copy."""
+    """Downtimes for one size and method. `ratio` is the median divided by that of the smallest size."""
 
     mebibytes: int
-    """What lies in the folders of its shards besides the lab's data."""
+    """Size of the padding added to the fixture data."""
     method: str
     title: str
     seconds: list[float]
@@ -50,7 +50,7 @@ class Outage:
 
 @dataclass(frozen=True)
 class Copying:
-    """What was measured. ratio: the collection's with the most to copy; met: whether it is as small as it is to be."""
+    """The measurements. `ratio` is the collection's at the largest size."""
 
     release: str
     target: float
@@ -70,11 +70,11 @@ def by_hand(server: Server) -> None:
 
 
 def nothing(_server: Server) -> None:
-    """The collection stages what it needs by itself, while the server serves."""
+    """Prepare nothing: the collection does its own staging."""
 
 
 def collection(server: Server) -> None:
-    """Upgrade the server; the migration and its proof come after it answers again, and are not measured."""
+    """Upgrade the server. Migration and verification run after it is back up and are not timed."""
     way_back = {"file": str(server.package(server.release))}
     server.run(server.upgrade(fleet_rollback_package=way_back))
 
@@ -87,22 +87,22 @@ METHODS = [
 
 
 def measure(bench: Bench, repeat: int, sizes: list[int]) -> Copying:
-    """Take turns: a drift of the machine hits all alike."""
+    """Measure all sizes and methods, interleaved."""
     seconds: dict[tuple[int, str], list[float]] = {}
     for turn in range(repeat):
         for mebibytes in sizes:
-            for method in in_turn(METHODS, turn):
+            for method in interleaved(METHODS, turn):
                 took = measure_once(bench, method, f"{RELEASE}-{mebibytes}-{method.name}-{turn + 1}", mebibytes)
                 seconds.setdefault((mebibytes, method.name), []).append(took)
                 print(
                     f"{RELEASE} with {mebibytes} MiB, {method.name} {turn + 1}/{repeat}: down for {took:.2f} s",
                     flush=True,
                 )
-    return judge(seconds)
+    return evaluate(seconds)
 
 
 def measure_once(bench: Bench, method: Method[Server], label: str, mebibytes: int) -> float:
-    """Change one fresh server while a client asks it every 10 ms."""
+    """Upgrade one fresh server while probing it every 10 ms."""
     with fleet(bench, Server, 1, label, RELEASE) as server:
         fill(server, mebibytes)
         method.prepare(server)
@@ -117,13 +117,13 @@ def measure_once(bench: Bench, method: Method[Server], label: str, mebibytes: in
 
 
 def fill(server: Server, mebibytes: int) -> None:
-    """Lay a file of this size into the folder of a shard, where no server minds it."""
+    """Add a padding file, which the server ignores, to a shard directory."""
     shard = f"$(ls -d {SHARDS}/*/ | head -n 1)"
     server.ssh(f"head -c {mebibytes}M /dev/urandom > {shard}/bench && chown influxdb: {shard}/bench && sync")
 
 
-def judge(seconds: dict[tuple[int, str], list[float]]) -> Copying:
-    """Compare, method by method, the medians with that of the least to copy."""
+def evaluate(seconds: dict[tuple[int, str], list[float]]) -> Copying:
+    """Compare each method's medians with its median at the smallest size."""
     medians = {key: statistics.median(taken) for key, taken in seconds.items()}
     least, most = min(key[0] for key in seconds), max(key[0] for key in seconds)
     titles = {method.name: method.title for method in METHODS}

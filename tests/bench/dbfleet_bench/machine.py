@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The machine and the versions that the numbers belong to."""
+"""The hardware and software versions of a benchmark run."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def facts(installation: user.Installation) -> dict[str, str]:
 
 
 def load() -> str:
-    """Return the processes that wanted a core in the last 1, 5 and 15 minutes: more than there are cores, and times grow."""
+    """Return the load averages over 1, 5 and 15 minutes."""
     return " ".join(f"{average:.1f}" for average in os.getloadavg())
 
 
@@ -40,6 +40,6 @@ def first_match(file: Path, pattern: str) -> str:
 
 
 def first_line(*command: str | Path) -> str:
-    """Return the first line a program says of itself; ssh says it on the error stream."""
+    """Return the first line of a command's output, including stderr, where ssh prints its version."""
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
     return (result.stdout + result.stderr).partition("\n")[0].strip()

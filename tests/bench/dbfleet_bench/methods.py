@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways to upgrade one node of InfluxDB. Whatever is done before the service has to go down is done before the clock starts."""
+"""Methods of upgrading one InfluxDB node. Steps that need no downtime are not timed."""
 
 from __future__ import annotations
 
@@ -20,17 +20,17 @@ META = "/var/lib/influxdb/meta"
 PACKAGED_LINE, OWN_LINE = '# query-timeout = "0s"', 'query-timeout = "60s"'
 OWN = {
     "1.3.9": (PACKAGED_LINE, OWN_LINE),
-    # What was recorded may not expire: so the lab sets up nodes with a recorded folder.
+    # The lab disables retention on nodes with recorded data.
     "0.11.1": ("[retention]\n  # enabled = true", "[retention]\n  enabled = false"),
 }
-"""The one setting that a node has changed, as the new release's sample says it and as the node has it."""
+"""The node's one custom setting: the line in the new sample configuration, and its replacement."""
 
 PLACE = f"cp {STAGED_CONFIG} {CONFIG}"
 RESTORE = f"influxd restore -metadir={META} {BACKUP} && chown -R influxdb:influxdb {META}"
 
 
-def age(fleet: Fleet) -> None:
-    """Give the node a setting of its own, as every node that was lived with has, where the lab gave it none; it needs a restart."""
+def customize_config(fleet: Fleet) -> None:
+    """Customize one setting, as on a production node, unless the lab already did. This needs a restart."""
     if RELEASES[fleet.release]:
         return
     fleet.ssh(f"sed -i 's/{PACKAGED_LINE}/{OWN_LINE}/' {CONFIG} && grep -q '^ *{OWN_LINE}' {CONFIG}")
@@ -39,7 +39,7 @@ def age(fleet: Fleet) -> None:
 
 
 def new_config(fleet: Fleet) -> Path:
-    """Return the new release's configuration with the node's own setting."""
+    """Return the new version's configuration with the node's own setting."""
     file = fleet.bench.folder / "influxdb.conf"
     file.write_text(SAMPLE.read_text(encoding="utf-8").replace(*OWN[fleet.release]), encoding="utf-8")
     return file
@@ -57,7 +57,7 @@ def install(fleet: Fleet) -> str:
 
 
 def by_hand(fleet: Fleet) -> None:
-    """Do what the vendor's page says, in one shell, without a pause for thought."""
+    """Run the vendor's documented steps in one shell."""
     fleet.ssh(f"systemctl stop influxdb && {install(fleet)} && {PLACE} && systemctl start influxdb")
 
 
@@ -75,7 +75,7 @@ def plain_playbook(fleet: Fleet) -> None:
 
 
 def prepare_floor(fleet: Fleet) -> None:
-    """Install while the old program still runs: no way can be down for less than one restart."""
+    """Install the package while the old binary keeps running, so that only a restart remains."""
     stage(fleet)
     fleet.ssh(f"{install(fleet)} && {PLACE} && systemctl daemon-reload")
 
@@ -85,14 +85,14 @@ def floor(fleet: Fleet) -> None:
 
 
 def metastore_by_hand(fleet: Fleet) -> None:
-    """Do what the vendor's page says for 0.10 and 0.11, and the change of owner that it leaves out."""
+    """Run the vendor's documented steps for 0.10 and 0.11, plus the chown that they omit."""
     fleet.ssh(
         f"influxd backup {BACKUP} && systemctl stop influxdb && {install(fleet)} && {PLACE} && {RESTORE} && systemctl start influxdb"
     )
 
 
 def prepare_metastore_floor(fleet: Fleet) -> None:
-    """Export with the old program, install while it still runs: only the restore needs a server that is down."""
+    """Export and install while the old binary keeps running. Only the restore needs downtime."""
     stage(fleet)
     fleet.ssh(f"influxd backup {BACKUP} && {install(fleet)} && {PLACE} && systemctl daemon-reload")
 
@@ -102,7 +102,7 @@ def metastore_floor(fleet: Fleet) -> None:
 
 
 def nothing(_fleet: Fleet) -> None:
-    """The collection stages what it needs by itself, while the node serves."""
+    """Prepare nothing: the collection does its own staging."""
 
 
 def collection(fleet: Fleet) -> None:
@@ -114,18 +114,18 @@ METHODS = {
     "1.3.9": [
         Method("by_hand", "by hand: stop, install, configure, start", stage, by_hand),
         Method("playbook", "a plain playbook of the same steps", prepare_playbook, plain_playbook),
-        Method(FLOOR, "installed before, then one restart (the floor)", prepare_floor, floor),
+        Method(FLOOR, "installed before, then one restart (lower bound)", prepare_floor, floor),
         COLLECTION,
     ],
     "0.11.1": [
         Method("by_hand", "by hand: export, stop, install, configure, restore, chown, start", stage, metastore_by_hand),
         Method(
             FLOOR,
-            "exported and installed before, then stop, restore, chown, start (the floor)",
+            "exported and installed before, then stop, restore, chown, start (lower bound)",
             prepare_metastore_floor,
             metastore_floor,
         ),
         COLLECTION,
     ],
 }
-"""The ways to compare, by the release to upgrade from."""
+"""The methods to compare, by source version."""

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The results as text for people: Markdown that reads well on a terminal too."""
+"""Renders the results as Markdown that is also readable in a terminal."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from dbfleet_bench.transfer import DATA_NODES, Transfer
 def render(result: Result) -> str:
     """Return the whole page."""
     parts = ["# Upgrades"]
-    for what, found in (("InfluxDB", result.downtime), ("InfluxDB on a node with rpm", result.rpm)):
-        seen = f"One node, seen by a client that asks every 10 ms; {result.repeat} changes by each method, in turns."
+    for what, found in (("InfluxDB", result.downtime), ("InfluxDB (rpm)", result.rpm)):
+        seen = f"One node, probed every 10 ms; {result.repeat} interleaved runs per method."
         parts += [part for one in found for part in downtime(one, what, seen)]
     for one in result.clusters:
-        seen = "Its data nodes, one after the other, each seen by a client that asks every 20 ms."
-        parts += downtime(one, "A cluster of InfluxDB", seen)
+        seen = "Data nodes upgraded one at a time, each probed every 20 ms."
+        parts += downtime(one, "InfluxDB Cluster", seen)
     if result.copying:
         parts += copying(result.copying, result.repeat)
     if result.sizes:
@@ -35,27 +35,27 @@ def render(result: Result) -> str:
         parts += growth(result.sync)
     if result.transfer:
         parts += transfer(result.transfer, result.repeat)
-    parts += ["## Machine", table(["what", "which"], list(result.machine.items()))]
+    parts += ["## Machine", table(["property", "value"], list(result.machine.items()))]
     return "\n\n".join(parts) + "\n"
 
 
 def downtime(found: Downtime, what: str, seen: str) -> list[str]:
     """Return the comparison of the methods, the verdict and where the collection's time went."""
-    head = ["method", "median s", "min s", "max s", "× floor"]
+    head = ["method", "median s", "min s", "max s", "× lower bound"]
     rows = [[each.title, *times(each), f"{each.ratio:.2f}"] for each in found.methods]
     return [
-        f"## {what} without an answer, from {found.release} to {found.new}",
+        f"## {what} downtime, from {found.release} to {found.new}",
         seen,
         table(head, rows),
-        f"Target {met(found.met)}: the collection is down for {found.ratio:.2f} times the floor (at most {found.target}).",
-        "The steps of the collection's swap, as the node noted them (the service is down from stop to ready):",
+        f"Target {met(found.met)}: the collection is down for {found.ratio:.2f} times the lower bound (at most {found.target}).",
+        "Swap steps recorded on the node (the service is down from stop to ready):",
         steps(found.steps),
     ]
 
 
 def copying(found: Copying, repeat: int) -> list[str]:
-    """Return how long servers are down that hold little and much, by each method."""
-    head = ["MiB to copy", "method", "median s", "min s", "max s", "× least to copy"]
+    """Render downtime by data size and method."""
+    head = ["MiB to copy", "method", "median s", "min s", "max s", "× smallest size"]
     rows = [
         [
             str(each.mebibytes),
@@ -66,27 +66,26 @@ def copying(found: Copying, repeat: int) -> list[str]:
         for each in found.outages
     ]
     return [
-        f"## InfluxDB without an answer, from {found.release} to {Server.new}",
-        f"One server, until it answers with its shard spaces in place, before the migration; {repeat} changes by each method, in turns.",
+        f"## InfluxDB downtime, from {found.release} to {Server.new}",
+        f"One server, until it responds with its shard spaces in place, before the migration; {repeat} interleaved runs per method.",
         table(head, rows),
-        f"Target {met(found.met)}: with the most to copy, the collection is down for {found.ratio:.2f} times as long as with the"
-        f" least (at most {found.target}).",
+        f"Target {met(found.met)}: downtime at the largest size is {found.ratio:.2f} times that at the"
+        f" smallest (at most {found.target}).",
     ]
 
 
 def rotation(found: Rotation, repeat: int) -> list[str]:
-    """Return the same for a node that balancers are kept from."""
-    head = ["method", "median s", "min s", "max s", "× floor", "× by hand"]
+    """Render the time out of rotation by method."""
+    head = ["method", "median s", "min s", "max s", "× lower bound", "× by hand"]
     by_hand = next(each.ratio for each in found.methods if each.name == BY_HAND)
     rows = [[each.title, *times(each), f"{each.ratio:.2f}", f"{each.ratio / by_hand:.2f}"] for each in found.methods]
     return [
         f"## CouchDB out of rotation, from {found.release} to {Cluster.new}",
-        f"One node of three, from the last /_up with ok to the next; {repeat} changes by each method, in turns."
-        " Nothing is written meanwhile.",
+        f"One node of three, measured at /_up; {repeat} interleaved runs per method. No client writes.",
         table(head, rows),
         f"Target {met(found.met)}: the collection keeps a node out for {found.ratio:.2f} times as long as it takes by hand"
         f" (at most {found.target}).",
-        "The steps of the collection's swap, as the node noted them (they are a part of that time):",
+        "Swap steps recorded on the node (part of that time):",
         steps(found.steps),
     ]
 
@@ -104,8 +103,8 @@ def steps(found: Mapping[str, float]) -> str:
 
 
 def growth(found: Growth) -> list[str]:
-    """Return what the sync gate costs, in all and for each copy of a shard, and how that grows."""
-    head = ["copies", "databases", "requests", "seconds", "cpu s", "requests/copy", "ms/copy", "cpu ms/copy"]
+    """Render the cost of cloudant_sync, in total and per replica."""
+    head = ["replicas", "databases", "requests", "seconds", "cpu s", "requests/replica", "ms/replica", "cpu ms/replica"]
     ratios = ["× requests", "× seconds", "× cpu"]
     costs = ("requests", "seconds", "cpu_seconds")
     rows = [
@@ -124,30 +123,29 @@ def growth(found: Growth) -> list[str]:
         for look in found.looks
     ]
     return [
-        "## The cost of the gate cloudant_sync",
-        "One question about a simulated cluster of three nodes where all is in sync;"
-        " the ratios are those of a copy to one in the first row.",
+        "## Cost of cloudant_sync",
+        "One check of a three-node CouchDB cluster that is in sync; ratios are per replica, relative to the first row.",
         table([*head, *ratios], rows),
-        f"Target {met(found.met)}: a copy costs at most {found.ratio:.2f} times what it costs in a smaller cluster, in requests and in"
-        f" processor time (at most {found.target}).",
+        f"Target {met(found.met)}: a replica costs up to {found.ratio:.2f} times what it costs in a smaller cluster, in requests and in"
+        f" CPU time (at most {found.target}).",
     ]
 
 
 def transfer(found: Transfer, repeat: int) -> list[str]:
-    """Return how long the data of a server takes into a cluster, by each method."""
+    """Render the transfer time by method."""
     rows = [
         [each.title, *times(each), f"{found.values / each.median:.0f}", f"{each.ratio:.2f}"] for each in found.methods
     ]
     return [
-        "## The data of an InfluxDB server, into a cluster",
-        f"{found.values} values, into {DATA_NODES} data nodes that all hold them; {repeat} times by each method, in turns.",
+        "## InfluxDB transfer into a cluster",
+        f"{found.values} values, into {DATA_NODES} data nodes that all hold them; {repeat} interleaved runs per method.",
         table(["method", "median s", "min s", "max s", "values/s", "× by hand"], rows),
         f"Target {met(found.met)}: the collection takes {found.ratio:.2f} times as long as it takes by hand (at most {found.target}).",
     ]
 
 
 def costs(sizes: Sequence[Size]) -> list[str]:
-    """Return what whole runs cost, in all and for each node."""
+    """Render the controller cost, in total and per node."""
     head = [
         "playbook",
         "nodes",
@@ -167,9 +165,9 @@ def costs(sizes: Sequence[Size]) -> list[str]:
         for name, cost in (("upgrade", size.upgrade), ("again, idle", size.again), ("ping", size.ping))
     ]
     return [
-        "## What a run costs the controller",
-        "memory: the largest sum over all processes of the run (PSS); largest: the largest single process (RSS);"
-        " × ping: wall time to that of ansible -m ping.",
+        "## Controller cost",
+        "memory: peak total of all processes (PSS); largest: the largest single process (RSS);"
+        " × ping: wall time relative to ansible -m ping.",
         table(head, rows),
     ]
 
@@ -181,7 +179,7 @@ def numbers(cost: Cost, nodes: int) -> list[str]:
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """Return a Markdown table whose columns stand below each other."""
+    """Return a Markdown table with aligned columns."""
     widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
     lines = [head, ["-" * width for width in widths], *rows]
     return "\n".join(f"| {' | '.join(map(str.ljust, line, widths))} |" for line in lines)

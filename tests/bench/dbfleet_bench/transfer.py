@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How long the data of an InfluxDB server takes into a cluster, by the collection and by hand."""
+"""Time to transfer an InfluxDB server's data into a cluster, with the collection and manually."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from typing import ClassVar
 from common import ToolError
 
 from dbfleet_bench.cluster import Cluster
-from dbfleet_bench.comparison import Method, Sample, Summary, in_turn, ratio, summarize
+from dbfleet_bench.comparison import Method, Sample, Summary, interleaved, ratio, summarize
 from dbfleet_bench.fleets import Bench, Fleet, fleet
 from dbfleet_lab.influx import Influx
 
 TARGET = 1.0
-"""The collection may take so many times as long as a person does."""
+"""Maximum ratio of the collection's time to the manual time."""
 
 PLAYBOOK = Path(__file__).resolve().parents[1] / "transfer.yml"
 DATA_NODES = 3
@@ -30,12 +30,12 @@ STEP = 120 * 10**9
 """Nanoseconds between two points of a series."""
 BEGIN = 1_600_000_000 * 10**9
 AT_ONCE = 50
-"""Points of each series in a request that fills the server."""
+"""Points per series in one write request."""
 SETTLE = f"""\
 echo INFLUXDB_DATA_CACHE_SNAPSHOT_WRITE_COLD_DURATION=1s >> /etc/default/influxdb
 systemctl restart influxdb
 until [ -z "$(find /var/lib/influxdb/wal/{DATABASE} -type f -size +0)" ]; do sleep 1; done"""
-"""Nearly all data of a server that is in use lies in tsm files, and not in its write-ahead log."""
+"""Moves the data from the WAL into TSM files, where most of a production server's data is."""
 
 
 @dataclass(frozen=True)
@@ -55,7 +55,7 @@ class Target(Cluster):
 
 @dataclass(frozen=True)
 class Move:
-    """From where to where."""
+    """The source and target of a transfer."""
 
     source: Source
     target: Target
@@ -63,7 +63,7 @@ class Move:
 
 @dataclass(frozen=True)
 class Transfer:
-    """What was measured. ratio: of the collection's median to that by hand; met: whether it is as small as it is to be."""
+    """The measurements. `ratio` is the collection's median divided by the manual one."""
 
     values: int
     target: float
@@ -73,14 +73,14 @@ class Transfer:
 
 
 def empty(move: Move) -> None:
-    """Make the database anew."""
+    """Recreate the target database."""
     cluster = Influx(move.target.addresses[0])
     cluster.query(f"DROP DATABASE {DATABASE}")
     cluster.query(f"CREATE DATABASE {DATABASE}")
 
 
 def by_hand(move: Move) -> None:
-    """Do what the vendor's page says."""
+    """Run the vendor's documented steps."""
     folders = "-datadir /var/lib/influxdb/data -waldir /var/lib/influxdb/wal"
     move.source.ssh(
         f"influx_inspect export {folders} -database {DATABASE} -compress -out {EXPORT} &&"
@@ -89,18 +89,18 @@ def by_hand(move: Move) -> None:
 
 
 def collection(move: Move) -> None:
-    """With a state folder of its own, for it does not send twice what it has sent."""
+    """Transfer with a fresh state directory, because the module skips data that it has already sent."""
     state = f"/var/lib/bench-{time.time_ns()}"
     data_nodes = json.dumps([{"host": address} for address in move.target.addresses])
     move.source.run(move.source.playbook(PLAYBOOK, data_nodes=data_nodes, database=DATABASE, state=state))
 
 
-COLLECTION = Method("collection", "dbfleet.upgrade.influxdb_transfer, with the start of Ansible", empty, collection)
+COLLECTION = Method("collection", "dbfleet.upgrade.influxdb_transfer, including Ansible's startup", empty, collection)
 METHODS = [Method(BY_HAND, "by hand: influx_inspect export, influx -import", empty, by_hand), COLLECTION]
 
 
 def measure(bench: Bench, repeat: int, thousands: int) -> Transfer:
-    """Take turns: a drift of the machine hits both alike."""
+    """Measure both methods, interleaved."""
     samples = []
     with (
         fleet(bench, Source, 1, "transfer", "1.8.10") as source,
@@ -109,7 +109,7 @@ def measure(bench: Bench, repeat: int, thousands: int) -> Transfer:
         move = Move(source, target)
         values = fill(source, thousands * 1000)
         for turn in range(repeat):
-            for method in in_turn(METHODS, turn):
+            for method in interleaved(METHODS, turn):
                 samples.append(measure_once(move, method, values))
                 print(f"transfer {method.name} {turn + 1}/{repeat}: {samples[-1].seconds:.1f} s", flush=True)
     methods = summarize(samples, METHODS, BY_HAND)
@@ -118,7 +118,7 @@ def measure(bench: Bench, repeat: int, thousands: int) -> Transfer:
 
 
 def measure_once(move: Move, method: Method[Move], values: int) -> Sample:
-    """Bring everything into the empty cluster, and see that each data node has it."""
+    """Transfer all data into the empty cluster and check each data node's count."""
     method.prepare(move)
     began = time.monotonic()
     method.change(move)
@@ -130,7 +130,7 @@ def measure_once(move: Move, method: Method[Move], values: int) -> Sample:
 
 
 def fill(source: Source, values: int) -> int:
-    """Write about so many values, two to a point, and return how many there are."""
+    """Write about the requested number of values, two per point, and return the exact number."""
     server = Influx(source.addresses[0])
     server.query(f"CREATE DATABASE {DATABASE}")
     for first in range(0, values // 2 // SERIES, AT_ONCE):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Everything that is built once and used by every fleet."""
+"""Builds the packages, images and keys that all fleets share."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from dbfleet_lab.podman import Podman
 
 @dataclass(frozen=True)
 class Artifact:
-    """Something that is there now, and how long it took to make it so."""
+    """A built artifact and its build time."""
 
     name: str
     place: object
@@ -34,7 +34,7 @@ class Artifact:
 def build(
     cache: Cache, podman: Podman, products: Sequence[str] = packages.PRODUCTS, images: Collection[str] = tuple(IMAGES)
 ) -> list[Artifact]:
-    """Build what is missing of these products' packages and of these images, side by side; quick where nothing is."""
+    """Build the missing packages and images in parallel."""
     jobs: dict[str, Callable[[], object]] = {
         f"packages of {' and '.join(products)}": partial(packages.build, cache, products),
         "keys": partial(keys.make, cache),
@@ -45,14 +45,14 @@ def build(
         with ThreadPoolExecutor(len(jobs)) as pool:
             built = list(pool.map(_timed, jobs, jobs.values()))
         for name in tuple(images)[:1]:
-            podman.settle(IMAGES[name].tag)
+            podman.detect_settings(IMAGES[name].tag)
     return built
 
 
 def _timed(name: str, job: Callable[[], object]) -> Artifact:
-    """Do a job, and say so where it takes longer than a look."""
+    """Run a job, and announce it if it takes more than a second."""
     start = time.monotonic()
-    announcement = Timer(1.0, print, [f"lab: making the {name}"], {"file": sys.stderr, "flush": True})
+    announcement = Timer(1.0, print, [f"lab: building the {name}"], {"file": sys.stderr, "flush": True})
     announcement.start()
     try:
         place = job()

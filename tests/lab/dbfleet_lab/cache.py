@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cache folder: where artifacts live, how they are named after their sources, and how they appear whole or not at all."""
+"""The cache directory. Artifacts are named after a digest of their sources and are created atomically."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ STAGING = ".staging-"
 
 @dataclass(frozen=True)
 class Cache:
-    """The cache folder of one user, shared by all checkouts."""
+    """The cache directory of one user, shared by all checkouts."""
 
     root: Path
 
@@ -42,7 +42,7 @@ class Cache:
         return cls(Path(os.environ.get("DBFLEET_LAB_CACHE") or Path(base, "dbfleet-lab")).absolute())
 
     def part(self, name: str) -> Path:
-        """A folder of the cache, made when it is missing."""
+        """Return a subdirectory of the cache, creating it if needed."""
         folder = self.root / name
         folder.mkdir(parents=True, exist_ok=True)
         return folder
@@ -61,7 +61,7 @@ class Cache:
                 shutil.rmtree(leftover)
 
     def remove(self) -> None:
-        """Remove what the lab made, and the folder itself only if nothing else is in it."""
+        """Remove the lab's files, and the directory itself if it is then empty."""
         for name in PARTS:
             target = self.root / name
             if target.is_dir():
@@ -74,7 +74,7 @@ class Cache:
 
 @contextlib.contextmanager
 def staged(final: Path) -> Iterator[Path]:
-    """A folder to build in, which takes the name `final` when the block ends well and vanishes when it does not."""
+    """Yield a build directory. Rename it to `final` on success, and remove it on failure."""
     staging = final.parent / f"{STAGING}{os.getpid()}-{final.name}"
     staging.mkdir(parents=True)
     try:
@@ -85,7 +85,7 @@ def staged(final: Path) -> Iterator[Path]:
 
 
 def digest(paths: Iterable[Path], *words: str) -> str:
-    """A short name for the content of files and folders (and of plain words) that make an artifact."""
+    """Return a short digest of files, directories and strings."""
     total = hashlib.sha256()
     for path in sorted(_files(paths)):
         content = hashlib.sha256(path.read_bytes()).hexdigest()

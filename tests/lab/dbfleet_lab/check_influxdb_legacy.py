@@ -1,18 +1,18 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Proof that the packages of InfluxDB before 0.9 carry the simulator from 0.7.3 to 0.8.3, on both images, in one cluster."""
+"""Checks a simulated cluster's upgrade from InfluxDB 0.7.3 to 0.8.3, on both images."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 from dbfleet_lab import influxdb_legacy, packages
+from dbfleet_lab.check_helpers import NAME, Host, expect
 from dbfleet_lab.fleet import Fleets
 from dbfleet_lab.influxdb_legacy import CONFIG, SHARED, InfluxDBLegacy
 from dbfleet_lab.influxdb_legacy_fixture import CPU_POINTS, LegacyInflux
 from dbfleet_lab.product import FleetSpec
-from dbfleet_lab.proof import NAME, Host, prove
 from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "0.7.3", "0.8.3"
@@ -36,7 +36,7 @@ class LegacyHost(Host):
         return self.influx.count("metrics", "cpu", "value")
 
     def kill(self) -> None:
-        """As at a loss of power, and start again."""
+        """Kill the server and start it again."""
         self.run(f"kill -9 $(cat {SHARED}/influxdb.pid)")
         self.run("/etc/init.d/influxdb start")
         self.influx.wait()
@@ -47,46 +47,46 @@ class LegacyHost(Host):
 
 
 def check(fleets: Fleets) -> None:
-    """Print what is proved; the first thing that is not so is an error."""
+    """Print each passed check and stop at the first failure."""
     spec = FleetSpec(NAME, (("debian12", 1), ("oldhost", 1)), OLD, prefix="influx", clusters=("c",))
     fleets.up(InfluxDBLegacy(), spec, None)
     hosts = [LegacyHost(fleets, fleets.node(NAME, name)) for name in ("influx1", "influx2")]
     for host in hosts:
-        prove(f"{OLD} has all points on {host.node.image}", host.cpu() == CPU_POINTS, host.cpu())
+        expect(f"{OLD} has all points on {host.node.image}", host.cpu() == CPU_POINTS, host.cpu())
     _check_installation(hosts)
     _check_migration(hosts)
 
 
 def _check_installation(hosts: list[LegacyHost]) -> None:
-    """The package restarts a server that runs, and leaves one alone that does not."""
+    """Check that the package restarts a running server and does not start a stopped one."""
     first, second = hosts
     config = first.run(f"cat {CONFIG}")
     second.run("service influxdb stop")
     second.install(NEW)
-    prove("the package does not start a server", second.shell("/etc/init.d/influxdb status")[0] == 3)
+    expect("the package does not start a server", second.shell("/etc/init.d/influxdb status")[0] == 3)
     first.install(NEW)
     first.influx.wait()
-    prove("the package restarts a server as the new release", first.influx.version() == NEW, first.influx.version())
-    prove("the configuration stays", first.run(f"cat {CONFIG}") == config)
+    expect("the package restarts a server with the new version", first.influx.version() == NEW, first.influx.version())
+    expect("the configuration stays", first.run(f"cat {CONFIG}") == config)
     second.run("service influxdb start")
     second.influx.wait()
     for host in hosts:
         names = [found["name"] for found in host.influx.get("/db")]
-        prove(f"{NEW} knows the databases on {host.node.image}", names == DATABASES, names)
-        prove("it has no points yet", host.cpu() == 0, host.cpu())
+        expect(f"{NEW} knows the databases on {host.node.image}", names == DATABASES, names)
+        expect("it has no points yet", host.cpu() == 0, host.cpu())
 
 
 def _check_migration(hosts: list[LegacyHost]) -> None:
     first, second = hosts
     second.influx.post("/cluster/shard_spaces/metrics", SPACE)
     spaces = [[space["name"] for space in host.influx.get("/cluster/shard_spaces")] for host in hosts]
-    prove("a shard space is one of the cluster", spaces == [["all"], ["all"]], spaces)
+    expect("shard spaces are cluster-wide", spaces == [["all"], ["all"]], spaces)
     first.influx.post("/cluster/migrate_data", pause="60s")
     wait_until("the migration pauses", lambda: first.cpu() > 0)
     first.kill()
-    prove("a migration that was killed leaves shards without a mark", bool(first.run(UNMARKED)))
+    expect("a migration that was killed leaves shards without a mark", bool(first.run(UNMARKED)))
     first.migrate()
-    prove("a server migrates its own shards only", 0 < first.cpu() < CPU_POINTS, first.cpu())
+    expect("a server migrates its own shards only", 0 < first.cpu() < CPU_POINTS, first.cpu())
     second.migrate()
     for host in hosts:
-        prove(f"{NEW} has all points on {host.node.image}", host.cpu() == CPU_POINTS, host.cpu())
+        expect(f"{NEW} has all points on {host.node.image}", host.cpu() == CPU_POINTS, host.cpu())

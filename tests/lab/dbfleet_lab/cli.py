@@ -28,7 +28,7 @@ FLEETS = Fleets(CACHE, PODMAN)
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run one command; an error is one message and exit code 1."""
+    """Run one command. On an error, print a message and exit with 1."""
     os.umask(0o022)
     options = _parser().parse_args(argv)
     try:
@@ -37,7 +37,7 @@ def main(argv: Sequence[str]) -> int:
         print(f"lab: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("lab: interrupted; the same command starts over", file=sys.stderr)
+        print("lab: interrupted; run the command again", file=sys.stderr)
         return 130
     return 0
 
@@ -99,7 +99,7 @@ def _list(_options: argparse.Namespace) -> None:
 def _exec(options: argparse.Namespace) -> None:
     node = FLEETS.node(options.name, options.node)
     terminal = ["-t"] if sys.stdin.isatty() and sys.stdout.isatty() else []
-    # Releases of argparse differ in whether they hand on the dashes that end the options.
+    # Only some versions of argparse keep the "--" separator.
     words = options.words[1:] if options.words[:1] == ["--"] else options.words
     command = PODMAN.argv("exec", "-i", *terminal, node.container, *(words or ["bash"]))
     os.execvp(command[0], command)
@@ -157,53 +157,41 @@ def _parser() -> argparse.ArgumentParser:
         sub.set_defaults(command=function)
         return sub
 
-    command("setup", _setup, "install what this machine lacks (apt, root or sudo)")
-    command("build", _build, "build the packages and images that are missing in the cache")
-    shelf = command("packages", _packages, "print the folder with the packages")
-    shelf.add_argument("product", nargs="?", choices=packages.FILE_NAMES, help="of this product only")
+    command("setup", _setup, "install missing host packages (needs apt, and root or sudo)")
+    command("build", _build, "build missing packages and images")
+    package_set = command("packages", _packages, "print the package directory")
+    package_set.add_argument("product", nargs="?", choices=packages.FILE_NAMES, help="include only this product")
     command("serve", _serve, "start the package server and print its base URL")
     command("list", _list, "list all nodes")
-    command(
-        "check", _check, "prove that the stand-ins do what was recorded from the real ones, or what is said of them"
-    )
-    command("clean", _clean, "remove all that the lab made: containers, network, images, cache")
-    recorded = command("record", _record, "keep what the genuine servers in these packages answer to the collection")
+    command("check", _check, "check the simulators against recorded and documented behaviour")
+    command("clean", _clean, "remove the lab's containers, network, images and cache")
+    recorded = command("record", _record, "record the responses of the real servers in these packages")
     recorded.add_argument("packages", type=Path, nargs="+", metavar="PACKAGE.deb")
-    up = command("up", _up, "start a fleet, in place of one of the same name, and print its inventory")
+    up = command("up", _up, "start or replace a fleet and print its inventory's path")
     up.add_argument("name", metavar="NAME")
-    up.add_argument(
-        "--product", choices=DATABASES, default="influxdb", help="what to install on the nodes (default: influxdb)"
-    )
+    up.add_argument("--product", choices=DATABASES, default="influxdb", help="product to install (default: influxdb)")
     up.add_argument("--nodes", type=int, default=1, metavar="N", help="number of nodes (default: 1)")
-    up.add_argument("--image", choices=IMAGES, default="debian12", help="their image (default: debian12)")
+    up.add_argument("--image", choices=IMAGES, default="debian12", help="node image (default: debian12)")
     up.add_argument(
         "--mix", type=_mix, metavar="IMAGE=N,...", help="nodes of several images, instead of --nodes and --image"
     )
     releases = "; ".join(f"{name}: {', '.join(product.versions)}" for name, product in DATABASES.items())
-    up.add_argument(
-        "--version", metavar="V", help=f"what to install of the product ({releases}), or {BARE!r} for bare nodes"
-    )
-    up.add_argument(
-        "--balancers", type=int, default=0, metavar="N", help="nodes with HAProxy before the clusters (default: 0)"
-    )
-    up.add_argument(
-        "--cluster", metavar="NAME,...", help="cluster of the nodes in order; the last name serves all others"
-    )
+    up.add_argument("--version", metavar="V", help=f"version to install ({releases}), or {BARE!r} for bare nodes")
+    up.add_argument("--balancers", type=int, default=0, metavar="N", help="number of HAProxy nodes (default: 0)")
+    up.add_argument("--cluster", metavar="NAME,...", help="cluster of each node; the last name repeats")
     up.add_argument(
         "--data",
         choices=[SMALL, PRODUCTION, RECORDED, NODATA],
         default=SMALL,
-        help="fixture data, production-shaped data, or the directory of a real server of the version (default: small)",
+        help="fixture data, production-shaped data, or data recorded from a real server (default: small)",
     )
     up.add_argument("--size", choices=production.SIZES, default="tiny", help="size of production data (default: tiny)")
     up.add_argument(
         "--index", type=_indexes, default=(), metavar="TYPE,...", help="inmem or tsi1; several are assigned in rotation"
     )
     up.add_argument("--with", dest="extra", default="", metavar="PACKAGE,...", help="Debian packages for every node")
-    up.add_argument("--auth", action="store_true", help="switch authentication on (influxdb)")
-    up.add_argument(
-        "--https", action="store_true", help="serve HTTPS with a certificate of the lab's own authority (influxdb)"
-    )
+    up.add_argument("--auth", action="store_true", help="enable authentication (influxdb)")
+    up.add_argument("--https", action="store_true", help="serve HTTPS with a certificate from the lab's CA (influxdb)")
     up.add_argument(
         "--keep-bytecode", action="store_true", help="compile Ansible's modules once for all nodes, not for every task"
     )

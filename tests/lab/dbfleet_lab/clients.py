@@ -1,7 +1,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the users of a database do while it is upgraded: one client asks whether it answers, one writes and remembers."""
+"""Clients that run during an upgrade: an availability probe and a writer."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 
 @dataclass
 class Prober:
-    """Ask a server every 10 ms, each time on a new connection, and note when it does not answer; /ping unless told."""
+    """Probes a server on a new connection each time and records outages. Default: /ping every 10 ms."""
 
     host: str
     port: int = 8086
@@ -23,7 +23,7 @@ class Prober:
     status: int = 204
     interval: float = 0.01
     outages: list[tuple[float, float]] = field(default_factory=list)
-    """Start and end (epoch seconds): from the last answer before to the first answer after."""
+    """Start and end (epoch seconds): from the last response before to the first response after."""
     _stop: threading.Event = field(default_factory=threading.Event)
     _thread: threading.Thread | None = None
 
@@ -40,7 +40,7 @@ class Prober:
     def _watch(self) -> None:
         answered, out = time.time(), False
         while not self._stop.is_set():
-            if self._answers():
+            if self._responds():
                 now = time.time()
                 if out:
                     self.outages.append((answered, now))
@@ -51,7 +51,7 @@ class Prober:
         if out:
             self.outages.append((answered, time.time()))
 
-    def _answers(self) -> bool:
+    def _responds(self) -> bool:
         connection = http.client.HTTPConnection(self.host, self.port, timeout=1)
         try:
             connection.request("GET", self.path)
@@ -63,13 +63,13 @@ class Prober:
 
     @property
     def downtime(self) -> float:
-        """All outages together, in seconds."""
+        """The total downtime in seconds."""
         return sum(end - start for start, end in self.outages)
 
 
 @dataclass
 class Writer:
-    """Write one point after the other and remember those that the server acknowledged with 204."""
+    """Writes points sequentially and records those acknowledged with 204."""
 
     host: str
     port: int = 8086
@@ -78,12 +78,12 @@ class Writer:
     password: str = ""
     interval: float = 0.05
     acknowledged: list[int] = field(default_factory=list)
-    """Timestamps (ns) of the acknowledged points; the value of a point is its place in this order."""
+    """Timestamps (ns) of the acknowledged points. A point's value is its index here."""
     _stop: threading.Event = field(default_factory=threading.Event)
     _thread: threading.Thread | None = None
 
     def __enter__(self) -> Writer:
-        self._thread = threading.Thread(target=self._write_on, daemon=True)
+        self._thread = threading.Thread(target=self._write_loop, daemon=True)
         self._thread.start()
         return self
 
@@ -92,7 +92,7 @@ class Writer:
         assert self._thread is not None
         self._thread.join(timeout=10)
 
-    def _write_on(self) -> None:
+    def _write_loop(self) -> None:
         while not self._stop.is_set():
             stamp = time.time_ns()
             if self._post(f"/write?{self._query()}", f"acknowledged value=1i {stamp}") == 204:
@@ -100,10 +100,7 @@ class Writer:
             self._stop.wait(self.interval)
 
     def lost(self) -> list[int]:
-        """Return the acknowledged timestamps that the server no longer holds.
-
-        Raises OSError where it cannot be asked: no answer is no proof.
-        """
+        """Return the acknowledged timestamps that the server lacks. Raise OSError if it is unreachable."""
         query = self._query(q="SELECT value FROM acknowledged", epoch="ns")
         connection = http.client.HTTPConnection(self.host, self.port, timeout=60)
         try:

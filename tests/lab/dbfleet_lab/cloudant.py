@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cloudant Local on the nodes of a fleet, installed by CAST as IBM's manual says."""
+"""Provisions Cloudant Local with CAST, following IBM's manual."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from dbfleet_lab import cloudant_packages, couch_fixture, packages
 from dbfleet_lab.clustered import Clustered
 from dbfleet_lab.haproxy import BESIDE_RPM, STATISTICS, Balancing, HAProxy
 from dbfleet_lab.node import Node
-from dbfleet_lab.product import Fleet, FleetSpec, side_by_side
+from dbfleet_lab.product import Fleet, FleetSpec, in_parallel
 from dbfleet_lab.shell import LabError
 
 BALANCING = Balancing(port=80, stats_uri="/_haproxy", backend="dbfarm")
@@ -22,7 +22,7 @@ DBNODE, LBNODE = "/root/cluster_dbnode.yaml", "/root/lbnode.yaml"
 
 
 class Cloudant(Clustered):
-    """Clusters of the simulator under the names and layout of Cloudant Local, with stand-ins of its tools."""
+    """Simulated clusters with the names, layout and tools of Cloudant Local."""
 
     name = erlang_user = "cloudant"
     versions = tuple(cloudant_packages.RELEASES)
@@ -43,11 +43,11 @@ class Cloudant(Clustered):
 
     def make(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
         podman, first, others = fleet.podman, nodes[0], nodes[1:]
-        side_by_side(partial(_run_installer, fleet), nodes)
+        in_parallel(partial(_run_installer, fleet), nodes)
         first.run(podman, "cast", "system", "install", "-p", couch_fixture.ADMIN[1], "-db")
         first.run(podman, "cast", "cluster", "export", DBNODE)
         exported = first.run(podman, "cat", DBNODE)
-        side_by_side(partial(_install_further, fleet, exported), others)
+        in_parallel(partial(_install_additional, fleet, exported), others)
         if others:
             first.run(podman, "cast", "cluster", "add", *(node.hostname for node in others))
 
@@ -69,7 +69,7 @@ class CloudantBalancer(HAProxy):
 
 
 def _with_cast_dependencies(node: Node) -> Node:
-    """Add to an rpm node what the image `cluster` has already."""
+    """Add the packages of the `cluster` image to an rpm node."""
     return (
         replace(node, needs=(*BESIDE_RPM, "python3-yaml", "runit", "runit-run"))
         if node.kind.packages == "rpm"
@@ -77,7 +77,7 @@ def _with_cast_dependencies(node: Node) -> Node:
     )
 
 
-def _install_further(fleet: Fleet, exported: str, node: Node) -> None:
+def _install_additional(fleet: Fleet, exported: str, node: Node) -> None:
     fleet.podman.write(node.container, DBNODE, exported)
     node.run(fleet.podman, "cast", "system", "install", "-c", DBNODE, "-db")
 

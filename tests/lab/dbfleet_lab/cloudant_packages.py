@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cloudant Local's installers: self-extracting archives that bring CAST and the packages of nodes."""
+"""Cloudant Local's installers: self-extracting archives with CAST and the node packages."""
 
 from __future__ import annotations
 
@@ -23,13 +23,13 @@ CLOUDANT = LAB_DIR / "cloudant"
 SIMULATOR = LAB_DIR / "couchdb/couchdb_sim"
 HOME = "opt/cloudant"
 ERTS = "5.10"
-# Where the installer's own text ends; its last command before that is an exit.
+# Marks the end of the installer script, which exits before this line.
 MARK = b"ARCHIVE FOLLOWS\n"
 
 
 @dataclass(frozen=True)
 class Release:
-    """What a release says of itself."""
+    """The version strings that a server reports."""
 
     version: str
     build: str
@@ -51,7 +51,7 @@ RELEASES = {
 
 
 def sources() -> str:
-    """A short name for all that the installers are made of."""
+    """Return a digest of the installers' sources."""
     recipes = [path for path in CLOUDANT.rglob("*") if path.is_file() and path.suffix != ".pyc"]
     return digest([*recipes, *SIMULATOR.glob("*.py"), Path(__file__), Path(deb.__file__), Path(rpm.__file__)])
 
@@ -100,7 +100,7 @@ def _debs(release: Release) -> list[Deb]:
             Path(f"cloudant-{name}_{version}_amd64.deb"),
             f"cloudant-{name}",
             version,
-            f"Stand-in of the dbfleet lab for cloudant-{name} of Cloudant Local {release.version}",
+            f"The dbfleet lab's simulated cloudant-{name} of Cloudant Local {release.version}",
             fill,
             depends=depends[name],
         )
@@ -109,7 +109,7 @@ def _debs(release: Release) -> list[Deb]:
 
 
 def _fill_cast(tree: Path) -> None:
-    """CAST, and the simulator, by whose way of speaking CAST asks a server."""
+    """Add CAST and the simulator, whose protocol CAST uses."""
     for module in sorted((CLOUDANT / "cast").glob("*.py")):
         copy(module, tree / HOME / "cast" / module.name)
     for sample in ("dbnode.yaml", "lbnode.yaml"):
@@ -141,7 +141,7 @@ def _fill_lbnode(tree: Path) -> None:
 
 
 def _archive(folder: Path) -> bytes:
-    """The content of a folder, the same bytes whenever it is the same."""
+    """Return a reproducible archive of a directory."""
     packed = io.BytesIO()
     with gzip.GzipFile("", "wb", fileobj=packed, mtime=0) as compressed, tarfile.open("", "w", compressed) as tar:
         for path in sorted(folder.rglob("*")):

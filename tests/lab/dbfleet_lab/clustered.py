@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What CouchDB and Cloudant Local have in common: clusters of nodes that share their data, and balancers before them."""
+"""Provisioning shared by CouchDB and Cloudant Local: clusters behind load balancers."""
 
 from __future__ import annotations
 
@@ -15,37 +15,37 @@ from dbfleet_lab.cache import Cache
 from dbfleet_lab.couch import PORT, Couch
 from dbfleet_lab.haproxy import HAProxy
 from dbfleet_lab.node import BARE, RECORDED, SMALL, Node
-from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import LabError, wait_until
 
 
 class Clustered(Database):
-    """A database whose nodes are Erlang nodes, and speak CouchDB's API."""
+    """A database of Erlang nodes with CouchDB's API."""
 
     group = "cloudant_db"
     prefix = "db"
     images: ClassVar[tuple[str, ...]]
-    """Those that its nodes may have; the first one unless another is asked for."""
+    """The supported images, default first."""
     erlang_user: ClassVar[str]
-    """What stands before the @ in the names of its Erlang nodes."""
+    """The part of the Erlang node name before the @."""
 
     @property
     @abstractmethod
     def balancers(self) -> HAProxy:
-        """What balances its load."""
+        """The load balancer product."""
 
     @abstractmethod
     def make(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
-        """Install the product on nodes and tell the first of them of the others."""
+        """Install the product on the nodes and join them through the first."""
 
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)
         if spec.auth or spec.https or spec.data == RECORDED:
-            raise LabError(f"{self.name} has no --auth, --https or --data {RECORDED} here")
+            raise LabError(f"{self.name} does not support --auth, --https or --data {RECORDED}")
         if not {*self.images, "debian12"}.issuperset(spec.images):
-            raise LabError(f"nodes of {self.name} are of the image {' or '.join(self.images)}")
+            raise LabError(f"{self.name} needs the image {' or '.join(self.images)}")
         if spec.balancers and spec.version == BARE:
-            raise LabError("balancers have nothing to balance before bare nodes")
+            raise LabError("--balancers cannot be combined with --version none")
 
     def products(self, spec: FleetSpec) -> list[Product]:
         return [self, self.balancers] if spec.balancers else [self]
@@ -66,12 +66,12 @@ class Clustered(Database):
         ]
 
     def provision(self, fleet: Fleet) -> None:
-        side_by_side(partial(self._provision, fleet), fleet.clusters(self).values())
+        in_parallel(partial(self._provision, fleet), fleet.clusters(self).values())
 
     def host_variables(self, fleet: Fleet, node: Node) -> dict[str, Any]:
         variables = super().host_variables(fleet, node)
         if fleet.spec.balancers:
-            variables["cloudant_db_balancers"] = self.balancers.watched_by(fleet, node.cluster)
+            variables["cloudant_db_balancers"] = self.balancers.inventory_entries(fleet, node.cluster)
         return variables
 
     def variables(self, _fleet: Fleet) -> dict[str, Any]:
@@ -90,7 +90,7 @@ class Clustered(Database):
         return f"{self.erlang_user}@{node.hostname}"
 
     def _provision(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
-        """Make one cluster."""
+        """Provision one cluster."""
         self.make(fleet, nodes)
         names = sorted(self.erlang_name(node) for node in nodes)
         for node in nodes:
@@ -105,7 +105,7 @@ class Clustered(Database):
 
 
 def client(node: Node) -> Couch:
-    """The server of a node."""
+    """Return a client for a node."""
     return Couch(node.address, couch_fixture.ADMIN)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""As much of CouchDB's HTTP API as the lab needs, on the standard library."""
+"""A minimal CouchDB client that needs only the standard library."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ PORT = 5984
 
 @dataclass(frozen=True)
 class Couch:
-    """One node, spoken to as the cluster's administrator."""
+    """A client for one node, authenticated as the administrator."""
 
     address: str
     credentials: tuple[str, str]
@@ -30,11 +30,11 @@ class Couch:
         return str(self.get()["version"])
 
     def up(self) -> Any:
-        """What the node says of itself to balancers."""
+        """Return the node's health status from /_up."""
         return self._call("GET", ["_up"], tolerate=[404])
 
     def members(self) -> tuple[list[str], list[str]]:
-        """The nodes that are connected, and those that the cluster should have."""
+        """Return the connected nodes and the configured members."""
         found = self.get("_membership")
         return sorted(found["all_nodes"]), sorted(found["cluster_nodes"])
 

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The data that every cluster of the lab holds: small, but with what a careless comparison gets wrong.
+"""A small CouchDB data set with the edge cases that a comparison can miss.
 
-Names of databases and documents with slashes, plus signs, blanks and letters beyond ASCII; documents of several
-revisions, deleted ones, one in conflict; a database of its own security object, an empty one, a view and a Mango index.
+Names contain slashes, plus signs, spaces and non-ASCII letters. There are updated, deleted and conflicting documents, a
+custom security object, an empty database, a view and a Mango index.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ SYSTEM_DATABASES = ("_users", "_replicator", "_global_changes")
 BATCH = 250
 EXISTS = 412
 NOTES = ("plain", 'say "hello", twice', "back\\slash", "grün • 漢字 • emoji 🙂", "", " padded ")
-# Every so many documents, one is changed, or deleted, after it was written.
+# Every Nth document is updated or deleted after it is written.
 CHANGED, DELETED = 5, 20
 
 
 @dataclass(frozen=True)
 class Database:
-    """One database: how many documents are written, and who may read them, where not administrators only."""
+    """A database's document count, and its readers other than administrators."""
 
     name: str
     count: int
@@ -47,7 +47,7 @@ DATABASES = (
     ),
     Database("empty", 0),
 )
-# Two first revisions of one document, as they arise on two sides of a net that was cut.
+# Two first revisions of one document, as after a network partition.
 CONFLICT = (
     {"_id": "in conflict", "_rev": "1-967a00dff5e02add41819138abb3284d", "side": "east"},
     {"_id": "in conflict", "_rev": "1-2f1a6a2e5c3a1c3f3c6f0d1b8a9e7d54", "side": "west"},
@@ -56,7 +56,7 @@ VIEWS = {"by_note": {"map": "function (doc) { emit(doc.note, doc.number); }", "r
 
 
 def load(couch: Couch) -> int:
-    """Create everything through one node; harmless where it exists. Returns the number of documents written."""
+    """Load the data through one node, idempotently. Return the number of documents written."""
     for database in DATABASES:
         couch.put(database.name, tolerate=[EXISTS])
         if database.security:
@@ -73,7 +73,7 @@ def load(couch: Couch) -> int:
 
 
 def _write(couch: Couch, database: str, documents: list[dict[str, Any]]) -> None:
-    """Write new documents, then change and delete some of those that were really new."""
+    """Write documents, then update and delete some of those that did not exist before."""
     answers = couch.post(database, "_bulk_docs", body={"docs": documents})
     revisions = {answer["id"]: answer["rev"] for answer in answers if answer.get("ok")}
     new = [dict(document, _rev=revisions[document["_id"]]) for document in documents if document["_id"] in revisions]

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What users of a cluster do while it is upgraded: they write, change and read documents through a balancer.
+"""Clients that write, update and read documents through a load balancer during an upgrade.
 
-Every request is made on a new connection, and once more where it fails. What was acknowledged is remembered, and every node
-can be asked for it afterwards.
+Each request uses a new connection and is retried once. Acknowledged writes are recorded, to be checked on every node
+afterwards.
 """
 
 from __future__ import annotations
@@ -24,25 +24,27 @@ from dbfleet_lab.shell import PATIENCE, LabError
 EXISTS, CONFLICT = 412, 409
 FAILED = (LabError, OSError, http.client.HTTPException, ValueError)
 NEW_EVERY = 3
-"""Of so many writes, one makes a new document; the others change any of those before."""
+"""Every Nth write creates a document; the others update an earlier one."""
 LIST_EVERY = 5
 """Intervals between two listings of all documents, which cost a server much more than the other requests."""
 SETTLING = 8.0
-"""So many seconds after its acknowledgement a write has to be in all copies in service. A quorum acknowledges it; a node that
-was in maintenance until a moment ago gets it by internal replication, for which CouchDB takes about five."""
+"""Seconds after which an acknowledged write must be on all serving replicas.
+
+A node that has just left maintenance mode gets it by internal replication, which takes CouchDB about five seconds.
+"""
 
 Answer = TypeVar("Answer")
 
 
 @dataclass(frozen=True)
 class Write:
-    """A write that was acknowledged: the revision that it made, and when."""
+    """The revision and time of an acknowledged write."""
 
     revision: str
     at: float = field(default_factory=time.monotonic)
 
     def is_newer_than(self, revision: str) -> bool:
-        """Whether somebody who is given that revision is given an old one."""
+        """Return whether the given revision is older than this write."""
         return generation(self.revision) > generation(revision)
 
 
@@ -52,7 +54,7 @@ def generation(revision: str) -> int:
 
 @dataclass
 class Load:
-    """Clients of a balancer that write and read, until the block is left."""
+    """Runs readers and writers against a load balancer for the duration of the block."""
 
     balancer: Couch
     database: str = field(default_factory=lambda: f"load-{time.time_ns()}")
@@ -64,17 +66,17 @@ class Load:
     writes: int = 0
     reads: int = 0
     retried: list[str] = field(default_factory=list)
-    """What failed once."""
+    """Requests that failed once."""
     failures: list[str] = field(default_factory=list)
-    """What failed twice."""
+    """Requests that failed twice."""
     stale: list[str] = field(default_factory=list)
-    """What a reader was given though a later write had been acknowledged."""
+    """Reads that returned an outdated revision."""
     _stop: threading.Event = field(default_factory=threading.Event)
     _threads: list[threading.Thread] = field(default_factory=list)
 
     def __enter__(self) -> Load:
         self.balancer.put(self.database, tolerate=[EXISTS])
-        targets = [(self._write_on, (client,)) for client in range(self.writers)] + [(self._read_on, ())]
+        targets = [(self._write_loop, (client,)) for client in range(self.writers)] + [(self._read_loop, ())]
         self._threads = [threading.Thread(target=target, args=given, daemon=True) for target, given in targets]
         for thread in self._threads:
             thread.start()
@@ -84,10 +86,10 @@ class Load:
         self._stop.set()
         for thread in self._threads:
             thread.join(timeout=150)
-            assert not thread.is_alive(), "a client never got an answer"
+            assert not thread.is_alive(), "a client never got a response"
 
-    def _write_on(self, client: int) -> None:
-        """Write documents that nobody else writes, and read each back at once."""
+    def _write_loop(self, client: int) -> None:
+        """Write this client's own documents and read each back immediately."""
         chance, own = random.Random(client), list[str]()
         for turn in itertools.count():
             if self._stop.is_set():
@@ -102,7 +104,7 @@ class Load:
     def _write(self, name: str, turn: int) -> None:
         known = self.acknowledged.get(name)
         document = {"turn": turn, **({"_rev": known.revision} if known else {})}
-        revision = self._patiently(
+        revision = self._with_retry(
             f"PUT {name}", lambda: self._put(name, document), lambda: self.put_again(name, document)
         )
         if revision:
@@ -113,24 +115,24 @@ class Load:
         return str(self.balancer.put(self.database, name, body=document)["rev"])
 
     def put_again(self, name: str, document: dict[str, Any]) -> str:
-        """Write again; a conflict means that the first write was done, though its answer was lost, if this is what is there."""
+        """Retry a write. A conflict with the same content means that the first attempt succeeded."""
         answer = self.balancer.put(self.database, name, body=document, tolerate=[CONFLICT])
         if "rev" in answer:
             return str(answer["rev"])
         held = self.balancer.get(self.database, name)
         if held["turn"] != document["turn"]:
-            raise LabError(f"a conflict, and turn {held['turn']} is there")
+            raise LabError(f"conflict: the document has turn {held['turn']}")
         return str(held["_rev"])
 
     def _read_back(self, name: str) -> None:
-        """A quorum of copies answers, so that what was acknowledged is seen at once."""
+        """Read with a quorum, which must return the acknowledged write."""
         wanted = self.acknowledged.get(name)
         found = self._ask(f"GET {name}", self.database, name)
         if wanted and found and wanted.is_newer_than(found["_rev"]):
             self.stale.append(f"{name}: {found['_rev']} instead of {wanted.revision}")
 
-    def _read_on(self) -> None:
-        """Read the list of all documents, for which one copy of each range is asked, that of the answering node first."""
+    def _read_loop(self) -> None:
+        """List all documents. This reads one replica per range, preferably on the coordinating node."""
         while not self._stop.wait(LIST_EVERY * self.interval):
             settled = time.monotonic() - SETTLING
             wanted = {name: write for name, write in self.acknowledged.copy().items() if write.at < settled}
@@ -140,12 +142,12 @@ class Load:
 
     def _ask(self, what: str, *path: str) -> Any:
         self.reads += 1
-        return self._patiently(what, lambda: self.balancer.get(*path))
+        return self._with_retry(what, lambda: self.balancer.get(*path))
 
-    def _patiently(
+    def _with_retry(
         self, what: str, request: Callable[[], Answer], again: Callable[[], Answer] | None = None
     ) -> Answer | None:
-        """Make a request, and once more where it fails; None where that fails too."""
+        """Send a request and retry once. Return None if both attempts fail."""
         try:
             return request()
         except FAILED as error:
@@ -157,9 +159,9 @@ class Load:
             return None
 
     def lost(self, nodes: Sequence[Couch], limit: float = PATIENCE) -> list[str]:
-        """Return what the nodes' own copies lack of the acknowledged writes, after internal replication had its time.
+        """Return the acknowledged writes that local replicas lack after internal replication has settled.
 
-        Raises LabError or OSError where a node cannot be asked: no answer is no proof.
+        Raises LabError or OSError if a node is unreachable.
         """
         end = time.monotonic() + limit
         while True:
@@ -173,7 +175,7 @@ class Load:
 
 
 def missing(wanted: dict[str, Write], rows: Sequence[dict[str, Any]]) -> list[str]:
-    """Return what is lost or stale of the writes in a list of documents."""
+    """Return the writes that are missing or stale in a document list."""
     held = {row["id"]: row["value"]["rev"] for row in rows}
     return [
         f"{name}: {held.get(name, 'nothing')} instead of {write.revision}"

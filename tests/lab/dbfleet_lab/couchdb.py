@@ -17,11 +17,11 @@ from dbfleet_lab.couch import PORT
 from dbfleet_lab.haproxy import Balancing, HAProxy
 from dbfleet_lab.loopback_couchdb import password_hash
 from dbfleet_lab.node import Node
-from dbfleet_lab.product import Fleet, side_by_side
+from dbfleet_lab.product import Fleet, in_parallel
 from dbfleet_lab.shell import run, wait_until
 
 ETC = "/opt/couchdb/etc"
-# The names are those of the configuration that CouchDB's sources carry.
+# The names are from the sample configuration in CouchDB's sources.
 BALANCING = Balancing(
     port=PORT,
     stats_uri="/_haproxy_stats",
@@ -87,12 +87,12 @@ class CouchDB(Clustered):
 
     def make(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
         install = self._install_rpm if nodes[0].kind.packages == "rpm" else self._install
-        side_by_side(partial(install, fleet, _Identity(min(len(nodes), 3))), nodes)
+        in_parallel(partial(install, fleet, _Identity(min(len(nodes), 3))), nodes)
         for node in nodes[1:]:
             client(nodes[0]).put("_node", "_local", "_nodes", self.erlang_name(node))
 
     def _install(self, fleet: Fleet, identity: _Identity, node: Node) -> None:
-        """Configure, then install: the package starts the server, which may never have had another name."""
+        """Configure before installing: the package starts the server, which must never run under another name."""
         podman, package = fleet.podman, packages.find(fleet.cache, self.name, node.version)
         node.run(podman, "mkdir", "-p", ETC)
         unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -xO ".$1"'
@@ -103,7 +103,7 @@ class CouchDB(Clustered):
         answers = ANSWERS.format(kind=kind, name=self.erlang_name(node))
         podman.run("exec", "-i", node.container, "debconf-set-selections", stdin=answers)
         node.install(podman, package, "--force-confold")
-        wait_until(f"couchdb on {node.name} answers", lambda: bool(client(node).version()))
+        wait_until(f"couchdb on {node.name} responds", lambda: bool(client(node).version()))
 
     def _install_rpm(self, fleet: Fleet, identity: _Identity, node: Node) -> None:
         """Install, then configure: this package does not start the server."""
@@ -113,7 +113,7 @@ class CouchDB(Clustered):
         podman.write(node.container, f"{ETC}/vm.args", self._vm_args(packaged, node, identity))
         podman.write(node.container, f"{ETC}/local.ini", identity.local_ini())
         node.run(podman, "systemctl", "enable", "--now", "couchdb")
-        wait_until(f"couchdb on {node.name} answers", lambda: bool(client(node).version()))
+        wait_until(f"couchdb on {node.name} responds", lambda: bool(client(node).version()))
 
     def _vm_args(self, packaged: str, node: Node, identity: _Identity) -> str:
         """Return the packaged vm.args with the node's name and cookie, listening on the lab's network."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A .deb file, made from a folder, and what fills such folders."""
+"""Builds a .deb from a directory tree."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ Description: {description}
 
 @dataclass(frozen=True)
 class Deb:
-    """One package: where it lies below the packages folder, and the function that fills the folder of its content."""
+    """A package: its path in the package directory, and the function that fills its tree."""
 
     file: Path
     name: str
@@ -65,14 +65,14 @@ class Deb:
 
 
 def copy(source: Path, target: Path, mode: int = 0o644) -> None:
-    """Copy one file, making the folders above it."""
+    """Copy a file, creating its parent directories."""
     target.parent.mkdir(parents=True, exist_ok=True)
     shutil.copyfile(source, target)
     target.chmod(mode)
 
 
 def write(target: Path, text: str, mode: int = 0o644) -> None:
-    """Write one file, making the folders above it."""
+    """Write a file, creating its parent directories."""
     target.parent.mkdir(parents=True, exist_ok=True)
     target.write_text(text, encoding="utf-8")
     target.chmod(mode)

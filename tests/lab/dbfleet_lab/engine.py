@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The programs of a release: Debian's source package, compiled with the stamp of that release, and the lab's own."""
+"""Compiles InfluxDB binaries from Debian's source package and the lab's sources, stamped with a version."""
 
 from __future__ import annotations
 
@@ -10,16 +10,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from dbfleet_lab import influxdb_0_11
-from dbfleet_lab.cache import LAB_DIR, Cache, digest, staged
+from dbfleet_lab.cache import Cache, digest, staged
 from dbfleet_lab.shell import LabError, run
 
 GOPATH = Path("/usr/share/gocode")
 PROJECT = "github.com/influxdata/influxdb"
-INSPECT = LAB_DIR / "influxdb/influx_inspect/main.go"
 RUN_COMMAND = GOPATH / "src" / PROJECT / "cmd/influxd/run/command.go"
 
-# The one statement that makes the server from its configuration, and what the bad engine does in its place: where there is
-# metadata, it fails as a server does whose meta folder was made by root (observed on 1.4.3), after the time that reading takes.
+# The statement that creates the server, and its replacement in the faulty build. If metadata exists, that build fails
+# after a short delay, like a server whose meta directory belongs to root (observed on 1.4.3).
 CREATE_SERVER = "s, err := NewServer(config, buildInfo)"
 FAIL_TO_CREATE = """if _, missing := os.Stat(filepath.Join(config.Meta.Dir, "meta.db")); missing == nil {
         time.Sleep(200 * time.Millisecond)
@@ -28,14 +27,14 @@ FAIL_TO_CREATE = """if _, missing := os.Stat(filepath.Join(config.Meta.Dir, "met
     s, err := NewServer(config, buildInfo)"""
 
 
-# GOPATH mode takes every dependency from Debian's packages and never asks the net; without cgo, the programs run on images
-# with an older C library than this machine's.
+# GOPATH mode takes all dependencies from Debian's packages, offline. Without cgo, the binaries also run on images with an
+# older C library.
 GO = {"GO111MODULE": "off", "GOPATH": str(GOPATH), "GOFLAGS": "", "CGO_ENABLED": "0"}
 
 
 @dataclass(frozen=True)
 class Engine:
-    """One build of influxd, influx, influx_tsm and influx_inspect; before 0.12, influxd is the lab's own around the engine."""
+    """One build of influxd, influx and influx_tsm. Before 0.12, influxd is the lab's wrapper."""
 
     version: str
     bad: bool = False
@@ -43,12 +42,12 @@ class Engine:
     @property
     def name(self) -> str:
         sources = digest(
-            [INSPECT], *self._options(), *GO.values(), influxdb_0_11.sources(), FAIL_TO_CREATE if self.bad else ""
+            [], *self._options(), *GO.values(), influxdb_0_11.sources(), FAIL_TO_CREATE if self.bad else ""
         )
         return f"{self.version}{'-bad' if self.bad else ''}-{sources}"
 
     def build(self, cache: Cache) -> Path:
-        """The folder with the programs; compiled only where it is missing."""
+        """Return the directory of the binaries, compiling them if needed."""
         final = cache.part("engines") / self.name
         if not final.exists():
             with staged(final) as folder:
@@ -58,8 +57,6 @@ class Engine:
                     overlay = [_failing(folder)] if self.bad else []
                     self._compile(cache, folder / "influxd", "cmd/influxd", *overlay)
                 self._compile(cache, folder / "influx", "cmd/influx")
-                inspect = _overlay(folder, GOPATH / "src" / PROJECT / "cmd/influx_inspect/main.go", INSPECT)
-                self._compile(cache, folder / "influx_inspect", "cmd/influx_inspect", inspect)
                 self._compile_own(cache, folder, "influx_tsm")
         return final
 
@@ -78,19 +75,17 @@ class Engine:
 
 
 def _failing(folder: Path) -> str:
-    """The option by which go builds a server whose creation fails."""
+    """Return the go option that builds a server which fails at startup."""
     source = RUN_COMMAND.read_text(encoding="utf-8")
     if source.count(CREATE_SERVER) != 1:
-        raise LabError(
-            f"{RUN_COMMAND} does not read as expected: no single {CREATE_SERVER!r}; adapt engine.py to this release"
-        )
+        raise LabError(f"{RUN_COMMAND} does not contain exactly one {CREATE_SERVER!r}; adapt engine.py to this version")
     patched = folder / "command.go"
     patched.write_text(source.replace(CREATE_SERVER, FAIL_TO_CREATE), encoding="utf-8")
     return _overlay(folder, RUN_COMMAND, patched)
 
 
 def _overlay(folder: Path, place: Path, source: Path) -> str:
-    """The option by which go finds another source in a place of the engine's tree."""
+    """Return the go option that replaces one source file of the engine."""
     overlay = folder / f"{source.parent.name}.json"
     overlay.write_text(json.dumps({"Replace": {str(place): str(source)}}), encoding="utf-8")
     return f"-overlay={overlay}"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The packages of meta and data nodes of InfluxDB Cluster: the simulator, and in a data node a real engine behind it."""
+"""Packages of simulated InfluxDB Cluster meta and data nodes. Data nodes include a real engine."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from dbfleet_lab.rpm import Rpm
 HOME = LAB_DIR / "influxdb_enterprise"
 FILES = RECIPES / "influxdb_enterprise"
 RELEASES = {"1.1.2": "1.8.10-c1.1.2", "1.2.0": "1.8.11-c1.2.0", "1.1.5": "1.1.5-c1.1.5", "1.2.5": "1.2.4-c1.2.5"}
-"""The version of each package, by the number that names the release: first of InfluxDB Cluster, then of InfluxDB Enterprise."""
+"""Package versions by cluster version: InfluxDB Cluster first, then InfluxDB Enterprise."""
 BAD = "1.2.0"
-"""Of this release there is one that does not start, in the folder bad."""
+"""This version also has a package that does not start, in bad/."""
 ENGINE = Engine("1.8.10")
 PYTHON = "#!/usr/bin/python3 -B\n"
 RPM_SCRIPTS = {"post": Path("postinst"), "posttrans": Path("postinst")}
@@ -28,7 +28,7 @@ RPM_SCRIPTS = {"post": Path("postinst"), "posttrans": Path("postinst")}
 
 @dataclass(frozen=True)
 class Kind:
-    """One kind of node, and how the vendor calls what belongs to it."""
+    """The vendor's names for one node type."""
 
     name: str
     program: str
@@ -43,7 +43,7 @@ KINDS = {
 
 
 def sources() -> str:
-    """A short name for all that the packages are made of."""
+    """Return a digest of the packages' sources."""
     return digest([FILES, *_simulator(), Path(__file__), Path(deb.__file__), Path(rpm.__file__)], ENGINE.name)
 
 
@@ -53,7 +53,7 @@ def file_name(package: str, version: str) -> str:
 
 
 def fill(package: str, cache: Cache, packages: Path) -> None:
-    """Pack all releases of one kind of node."""
+    """Build all deb packages of one node type."""
     engine = _engine(package, cache)
     for content in _releases(package, engine).values():
         content.pack(packages)
@@ -63,12 +63,12 @@ def fill(package: str, cache: Cache, packages: Path) -> None:
 
 
 def rpm_name(package: str, version: str) -> str:
-    """The vendor's name of an rpm package's file: rpm has no dash in a version."""
+    """Return the vendor's rpm file name. rpm versions cannot contain a dash."""
     return f"{package}-{RELEASES[version].replace('-', '_')}.x86_64.rpm"
 
 
 def fill_rpms(package: str, cache: Cache, packages: Path) -> None:
-    """Pack all releases of one kind of node for systems of Red Hat's kind."""
+    """Build all rpm packages of one node type."""
     for version, content in _releases(package, _engine(package, cache)).items():
         of_rpm = replace(content, version=f"{content.version.replace('-', '_')}-1")
         Rpm(Path(rpm_name(package, version)), of_rpm, RPM_SCRIPTS).pack(packages)
@@ -79,7 +79,7 @@ def _engine(package: str, cache: Cache) -> Path | None:
 
 
 def _releases(package: str, engine: Path | None) -> dict[str, Deb]:
-    """The packages of all releases of one kind of node, by their number."""
+    """Return the packages of one node type by version."""
     found = {}
     for version, full in RELEASES.items():
         text = f"A simulator of InfluxDB Cluster {version} for the dbfleet lab"
@@ -114,5 +114,5 @@ def _named(file: str, names: dict[str, str]) -> str:
 
 
 def _simulator() -> list[Path]:
-    """Its modules, without what Python and tests leave beside them."""
+    """Return the simulator's source files."""
     return sorted((HOME / "enterprise_sim").glob("*.py"))

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The data every test node holds: small, but with everything in it that a careless upgrade or comparison gets wrong.
+"""A small InfluxDB data set with the edge cases that an upgrade or comparison can miss.
 
-Names and values with spaces, quotes, commas and letters beyond ASCII; fields of every type; an empty database; retention
-policies beside autogen; about thirty shard groups, from 2015 to today; users, grants, a continuous query and a
-subscription. Every series carries the node's name, and the values depend on it, so that nodes mixed up are seen.
+Names and values contain spaces, quotes, commas and non-ASCII letters. It has every field type, an empty database, extra
+retention policies, about thirty shard groups since 2015, users, grants, a continuous query and a subscription. Series
+and values depend on the node's name, so that mixed-up nodes are detected.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from dbfleet_lab.influx import Influx
 
 ADMIN = ("admin", "lab-admin-pw")
 BATCH = 5000
-# The policy that comes with a database; before 1.0, its name was OLD_AUTO.
+# The default retention policy, named OLD_AUTO before 1.0.
 AUTO, OLD_AUTO = "autogen", "default"
 
 SCHEMA = (
@@ -38,8 +38,8 @@ USERS = (
     'GRANT READ ON "metrics" TO "reader"',
     'GRANT WRITE ON "metrics" TO "writer"',
 )
-# The last points lie hours in the past, so that this query finds nothing to add while a test runs.
-# Nobody listens where the subscription sends: it is made last, to keep the log quiet while data is loaded.
+# The newest points are hours old, so the continuous query adds nothing during a test. The subscription has no listener
+# and is created last, to keep the log quiet while loading.
 EXTRAS = (
     'CREATE CONTINUOUS QUERY "cq mean usage" ON "metrics" BEGIN SELECT mean("usage") AS "usage" '
     'INTO "metrics"."forever"."cpu_1h" FROM "metrics"."autogen"."cpu" GROUP BY time(1h), * END',
@@ -49,7 +49,7 @@ NOTES = ("plain", 'say "hello", twice', "a, b and c = d", "back\\slash", "grün 
 
 
 @dataclass(frozen=True)
-class Stretch:
+class PointRange:
     """Points of one measurement over one span of time."""
 
     database: str
@@ -61,51 +61,53 @@ class Stretch:
 
 
 def load(influx: Influx, node: str, now: datetime, version: str, copies: int = 1) -> int:
-    """Create everything on one server of this release, in a cluster with so many copies; harmless where it exists.
-
-    Returns the number of points written.
-    """
+    """Load the data into one server, idempotently, with the given replication factor. Return the number of points written."""
     release = tuple(int(number) for number in version.split(".")[:2])
     auto = OLD_AUTO if release < (1, 0) else AUTO
     name, password = ADMIN
     # With authentication on, a server without users accepts exactly this statement, and only as its first.
     influx.query(f"CREATE USER \"{name}\" WITH PASSWORD '{password}' WITH ALL PRIVILEGES", tolerate="already exists")
     for statement in (*SCHEMA, *USERS):
-        # Releases before 0.12 choose the durations of shards themselves.
+        # Versions before 0.12 choose the durations of shards themselves.
         known = re.sub(" SHARD DURATION .*", "", statement) if release < (0, 12) else statement
         influx.query(known.format(copies=copies), tolerate="already exists")
     total = 0
-    for stretch in _stretches(now):
-        lines = list(_lines(stretch, node))
+    for point_range in _point_ranges(now):
+        lines = list(_lines(point_range, node))
         for start in range(0, len(lines), BATCH):
-            policy = auto if stretch.policy == AUTO else stretch.policy
-            influx.write(stretch.database, policy, lines[start : start + BATCH])
+            policy = auto if point_range.policy == AUTO else point_range.policy
+            influx.write(point_range.database, policy, lines[start : start + BATCH])
         total += len(lines)
     for statement in EXTRAS:
         influx.query(statement.replace(f'"{AUTO}"', f'"{auto}"'), tolerate="already exists")
     return total
 
 
-def _stretches(now: datetime) -> Iterator[Stretch]:
+def _point_ranges(now: datetime) -> Iterator[PointRange]:
     week, day = timedelta(days=7), timedelta(days=1)
     recent = now.replace(minute=0, second=0, microsecond=0) - timedelta(hours=3)
     old = [datetime(year, month, 11, tzinfo=timezone.utc) for year in (2015, 2016, 2017) for month in (2, 6, 10)]
     for start in (*old, recent - 9 * week, recent - 3 * week, recent - week):
-        yield Stretch("metrics", AUTO, "cpu", start, day, 1500)
-    yield Stretch("metrics", AUTO, "disk io", recent - week, week, 2000)
-    yield Stretch("metrics", AUTO, "wetter,außen=°C", datetime(2016, 2, 29, tzinfo=timezone.utc), week, 1000)
-    yield Stretch("metrics", "one_week", "cpu", recent - 5 * day, 5 * day, 3000)
-    yield Stretch("metrics", "forever", "cpu_1h", recent - 12 * week, 12 * week, 2000)
-    yield Stretch("odd name-db", AUTO, 'quo"ted, measurement', datetime(2017, 12, 30, tzinfo=timezone.utc), week, 2000)
-    yield Stretch("datenbank-ü", AUTO, "温度", recent - 2 * week, 2 * week, 2000)
+        yield PointRange("metrics", AUTO, "cpu", start, day, 1500)
+    yield PointRange("metrics", AUTO, "disk io", recent - week, week, 2000)
+    yield PointRange("metrics", AUTO, "wetter,außen=°C", datetime(2016, 2, 29, tzinfo=timezone.utc), week, 1000)
+    yield PointRange("metrics", "one_week", "cpu", recent - 5 * day, 5 * day, 3000)
+    yield PointRange("metrics", "forever", "cpu_1h", recent - 12 * week, 12 * week, 2000)
+    yield PointRange(
+        "odd name-db", AUTO, 'quo"ted, measurement', datetime(2017, 12, 30, tzinfo=timezone.utc), week, 2000
+    )
+    yield PointRange("datenbank-ü", AUTO, "温度", recent - 2 * week, 2 * week, 2000)
 
 
-def _lines(stretch: Stretch, node: str) -> Iterator[str]:
+def _lines(point_range: PointRange, node: str) -> Iterator[str]:
     """Line protocol; the same node and stretch always give the same values."""
-    chance = random.Random(f"{node} {stretch.database} {stretch.policy} {stretch.measurement}")
-    series = list(_series(stretch.measurement, node))
-    first, step = int(stretch.start.timestamp()) * 10**9, int(stretch.span.total_seconds()) * 10**9 // stretch.count
-    for number in range(stretch.count):
+    chance = random.Random(f"{node} {point_range.database} {point_range.policy} {point_range.measurement}")
+    series = list(_series(point_range.measurement, node))
+    first, step = (
+        int(point_range.start.timestamp()) * 10**9,
+        int(point_range.span.total_seconds()) * 10**9 // point_range.count,
+    )
+    for number in range(point_range.count):
         usage, count, up = chance.uniform(-5, 100), chance.randrange(-(2**40), 2**40), chance.random() > 0.1
         note = re.sub(r'(["\\])', r"\\\1", chance.choice(NOTES))
         fields = f'usage={usage:.6f},count={count}i,is\\ up={"true" if up else "false"},note="{note}"'

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fleets: a number of nodes under one name, with an inventory that leads to them."""
+"""Fleets: named sets of nodes with an inventory."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from dbfleet_lab.cache import Cache
 from dbfleet_lab.images import IMAGES
 from dbfleet_lab.node import BARE, Node
 from dbfleet_lab.podman import Podman
-from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import LabError
 
 NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
@@ -30,15 +30,15 @@ class Fleets:
     podman: Podman
 
     def up(self, database: Database, spec: FleetSpec, inventory_file: Path | None) -> Path:
-        """Start a fleet, in place of one of the same name; returns its inventory."""
+        """Start or replace a fleet and return its inventory."""
         _check_name(spec.name)
         _check_name(spec.prefix)
         database.check(spec)
         products = database.products(spec)
         for product in products:
             images = {node.image for node in product.nodes(spec)}
-            for shelf in {packages.shelf(product.name, IMAGES[image].packages) for image in images}:
-                artifacts.build(self.cache, self.podman, [shelf], images)
+            for package_set in {packages.package_set(product.name, IMAGES[image].packages) for image in images}:
+                artifacts.build(self.cache, self.podman, [package_set], images)
         with self.cache.lock(f"fleet-{spec.name}"):
             self._remove(spec.name)
             folder = self.cache.part("fleets") / spec.name
@@ -57,7 +57,7 @@ class Fleets:
         return target
 
     def down(self, name: str) -> None:
-        """Remove a fleet; harmless where there is none."""
+        """Remove a fleet if it exists."""
         _check_name(name)
         with self.cache.lock(f"fleet-{name}"):
             self._remove(name)
@@ -73,11 +73,11 @@ class Fleets:
         found = self.nodes(fleet=fleet, node=name)
         if not found or not found[0].address:
             known = ", ".join(f"{node.fleet} {node.name}" for node in self.nodes() if node.address)
-            raise LabError(f"no node {name!r} of a fleet {fleet!r} is running; running: {known or 'none'}")
+            raise LabError(f"node {name!r} of fleet {fleet!r} is not running; running: {known or 'none'}")
         return found[0]
 
     def _boot(self, spec: FleetSpec, products: Sequence[Product], folder: Path) -> Fleet:
-        """Start the nodes of all products, which then know each other by name."""
+        """Start the nodes of all products and make their names resolvable."""
         key = keys.ssh_key(self.cache).with_suffix(".pub")
         wanted = [
             replace(node, needs=node.needs + spec.extra_packages)
@@ -86,9 +86,9 @@ class Fleets:
         ]
         if spec.net_admin:
             wanted = [replace(node, capabilities=(*node.capabilities, "NET_ADMIN")) for node in wanted]
-        nodes = side_by_side(lambda node: node.boot(self.podman, key, spec.keep_bytecode), wanted)
+        nodes = in_parallel(lambda node: node.boot(self.podman, key, spec.keep_bytecode), wanted)
         hosts = "".join(f"{node.names}\n" for node in nodes)
-        side_by_side(lambda node: self.podman.write(node.container, "/etc/hosts", hosts, append=True), nodes)
+        in_parallel(lambda node: self.podman.write(node.container, "/etc/hosts", hosts, append=True), nodes)
         return Fleet(spec, nodes, self.cache, self.podman, folder)
 
     def _remove(self, name: str) -> None:
@@ -104,5 +104,5 @@ def _show_bare(fleet: Fleet) -> None:
 def _check_name(name: str) -> None:
     if not NAME.fullmatch(name):
         raise LabError(
-            f"{name!r} cannot name a fleet or its nodes: small letters, digits and dashes, at most 31, a letter first"
+            f"invalid name {name!r}: use up to 31 lowercase letters, digits and dashes, starting with a letter"
         )

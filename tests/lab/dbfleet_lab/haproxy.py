@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HAProxy before a database's clusters, and keepalived where there is more than one."""
+"""Provisions HAProxy in front of database clusters, with keepalived if there are several load balancers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from dbfleet_lab import haproxy_packages, packages
 from dbfleet_lab.images import IMAGES, Image
 from dbfleet_lab.node import Node
 from dbfleet_lab.podman import LABEL, NETWORK, Podman
-from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import wait_until
 
 CONFIG = "/etc/haproxy/haproxy.cfg"
@@ -24,13 +24,13 @@ CONFIG_BESIDE = "/etc/haproxy/conf.d/backends.cfg"
 """Red Hat's unit reads this too, and Debian's does not."""
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 STATISTICS = ("haproxy_stat", "lab-stats-pw")
-# What keepalived needs to take an address and to speak VRRP.
+# The capabilities that keepalived needs for the virtual address and VRRP.
 VRRP = ("NET_ADMIN", "NET_RAW")
 HIGHEST_PRIORITY = 101
-# What Debian's HAProxy needs, and what goes with it, on nodes whose packages rpm manages.
+# HAProxy's dependencies and companion packages on rpm nodes.
 BESIDE_RPM = ("keepalived", "libopentracing-c-wrapper0")
 
-# Words and values of the configuration that CouchDB's sources carry; checks come faster, and statistics ask who is there.
+# Based on the sample in CouchDB's sources, with faster checks and authenticated statistics.
 COMMON = """\
 global
     maxconn 512
@@ -86,18 +86,18 @@ vrrp_instance balancers {{
 
 @dataclass(frozen=True)
 class Balancing:
-    """How balancers look before one kind of database."""
+    """The load balancer settings for one database product."""
 
     port: int
     stats_uri: str
     backend: str
     section: str = ""
-    """The sections of one cluster, to be filled with its port, its servers, a suffix for all names, and those of its statistics."""
+    """Template for one cluster's sections. Takes the port, servers, a name suffix and statistics settings."""
 
 
 @dataclass(frozen=True)
 class HAProxy(Product):
-    """Balancers that all serve all clusters of a fleet: the first at the usual port, each other one port further."""
+    """Load balancers that each serve all clusters of a fleet, on consecutive ports."""
 
     database: Database
     balancing: Balancing
@@ -107,7 +107,7 @@ class HAProxy(Product):
     prefix = "lb"
 
     def nodes(self, spec: FleetSpec) -> list[Node]:
-        """Their packages are of the kind of the databases'."""
+        """Return the load balancer nodes, which use the same package format as the database nodes."""
         has_rpm = IMAGES[spec.images[0]].packages == "rpm"
         return [
             Node(
@@ -128,7 +128,7 @@ class HAProxy(Product):
         balancers = fleet.of(self)
         if len(balancers) > 1:
             _reserve_address(fleet, balancers[0].kind)
-        side_by_side(partial(self._provision, fleet), balancers)
+        in_parallel(partial(self._provision, fleet), balancers)
         if len(balancers) > 1:
             address = virtual_address(fleet.podman, fleet.spec.name)
             wait_until(f"a balancer serves {address}", lambda: bool(self.servers(address)))
@@ -151,8 +151,8 @@ class HAProxy(Product):
         address = virtual_address(fleet.podman, fleet.spec.name)
         return variables | {"cloudant_lb_virtual_address": address, "cloudant_lb_virtual_url": self._up_url(address)}
 
-    def watched_by(self, fleet: Fleet, cluster: str) -> list[dict[str, str]]:
-        """The balancers of a cluster, as the cluster's own nodes are told of them."""
+    def inventory_entries(self, fleet: Fleet, cluster: str) -> list[dict[str, str]]:
+        """Return a cluster's load balancers as an inventory value for its nodes."""
         user, password = STATISTICS
         access = {"stats_user": user, "stats_password": password, "backend": self._backend(cluster, fleet)}
         return [{"stats_url": self._stats_url(node), **access} for node in fleet.of(self)]
@@ -177,7 +177,7 @@ class HAProxy(Product):
         print(f"{node.name}: {node.image} at {node.address}, {self._stats_url(node)}", flush=True)
 
     def servers(self, address: str) -> dict[str, str]:
-        """The servers that the balancer at an address knows, with their status."""
+        """Return a load balancer's backend servers and their status."""
         login = base64.b64encode(":".join(STATISTICS).encode()).decode()
         connection = http.client.HTTPConnection(address, self.balancing.port, timeout=10)
         try:
@@ -213,12 +213,12 @@ class HAProxy(Product):
         return f"http://{node.address}:{self.balancing.port}{self.balancing.stats_uri}"
 
     def _up_url(self, address: str) -> str:
-        """What is answered by a server behind the balancer."""
+        """Return a URL that a backend server handles."""
         return f"http://{address}:{self.balancing.port}/_up"
 
 
 def _reserve_address(fleet: Fleet, image: Image) -> None:
-    """Have podman give an address to a container that does not use it, so that no other node ever gets it."""
+    """Reserve an address by assigning it to a container that does not use it."""
     fleet.podman.run(
         *["run", "--detach", "--name", _holder(fleet.spec.name), "--network", NETWORK, "--cap-add=NET_ADMIN"],
         *["--label", f"{LABEL}=1", "--label", f"{LABEL}.fleet={fleet.spec.name}", image.tag],
@@ -231,12 +231,12 @@ def _holder(fleet: str) -> str:
 
 
 def virtual_address(podman: Podman, fleet: str) -> str:
-    """What the balancers of a fleet share."""
+    """Return the address that a fleet's load balancers share."""
     return podman.address(_holder(fleet))
 
 
 def _keepalived(fleet: Fleet, node: Node, index: int) -> str:
-    """The settings of one balancer; fleets on the same network differ in their router's number."""
+    """Return one node's keepalived configuration. Each fleet has its own router id."""
     address = virtual_address(fleet.podman, fleet.spec.name)
     return FAILOVER.format(
         state="BACKUP" if index else "MASTER",

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HAProxy's packages: Debian's as the balancers' image has it, the same as a later release, two traps, and both releases for rpm."""
+"""HAProxy packages: Debian's, a copy stamped with a later version, two faulty variants, and rpms of both versions."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from dbfleet_lab.shell import LabError
 HAPROXY = RECIPES / "haproxy"
 PROGRAM = "usr/sbin/haproxy"
 CONFIG = "etc/haproxy/haproxy.cfg"
-# Where a trap keeps the program that it stands before.
+# Where a faulty package's wrapper keeps the real binary.
 BEHIND = "usr/lib/haproxy/haproxy"
 INSTALLED, NEXT = "2.6.12", "2.6.13"
 COMMIT = "f8e3218"
-"""What Red Hat's program says after its version, in place of a revision of the package."""
+"""Red Hat's binary prints this after its version instead of a package revision."""
 INFO = "var/lib/dpkg/info/haproxy."
 SCRIPTS = ("conffiles", "postinst", "postrm", "preinst", "prerm")
 TRAPS = ("bad", "strict")
@@ -35,7 +35,7 @@ RPM_SCRIPTS = {name: HAPROXY / "rpm" / name for name in ("pre", "post", "preun",
 
 
 def sources() -> str:
-    """A short name for all that the packages are made of."""
+    """Return a digest of the packages' sources."""
     return digest([HAPROXY, Path(__file__), Path(deb.__file__), Path(rpm.__file__)], IMAGES["cluster"].digest)
 
 
@@ -45,7 +45,7 @@ def file_name(version: str) -> str:
 
 
 def fill(cache: Cache, packages: Path) -> None:
-    """Pack them all out of the image's files, so that they fit to what runs on the nodes."""
+    """Build all deb packages from the image's files, so that they match the nodes."""
     with tarfile.open(IMAGES["cluster"].tree(cache)) as archive:
         debian = Debian(archive)
         for version, folder in ((INSTALLED, "."), (NEXT, "."), *((NEXT, trap) for trap in TRAPS)):
@@ -63,7 +63,7 @@ def rpm_name(version: str) -> str:
 
 
 def fill_rpms(cache: Cache, packages: Path) -> None:
-    """Pack the releases for nodes of Red Hat's kind."""
+    """Build the rpm packages."""
     with tarfile.open(IMAGES["cluster"].tree(cache)) as archive:
         debian = Debian(archive)
         for version in (INSTALLED, NEXT):
@@ -138,10 +138,10 @@ def _fill_rpm(debian: Debian, version: str, tree: Path) -> None:
 
 
 def _stamp(program: Path, old: str, new: str) -> None:
-    """Have the program say that it is another release; both are as long, so nothing else moves."""
+    """Patch the binary's version string with another of the same length."""
     content = program.read_bytes()
     if old.encode() not in content:
-        raise LabError(f"{program.name} does not name its version {old}; adapt haproxy_packages.py")
+        raise LabError(f"{program.name} does not contain the version {old}; adapt haproxy_packages.py")
     program.write_bytes(content.replace(old.encode(), new.encode()))
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the machine that runs the lab must have."""
+"""Installs the lab's requirements on the host."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ DEBIAN_SUITES = ("bullseye", "bookworm", "trixie", "forky")
 
 
 @dataclass(frozen=True)
-class Need:
-    """A package, and the program or file that shows that its work can be done already."""
+class Requirement:
+    """A required package, and the binary or file that shows it is present."""
 
     package: str
     evidence: str
@@ -27,24 +27,24 @@ class Need:
         return os.path.exists(self.evidence) if self.evidence.startswith("/") else _program(self.evidence)
 
 
-NEEDS = (
-    Need("podman", "podman"),
-    Need("runc", "runc"),
-    Need("iptables", "iptables"),
-    Need("mmdebstrap", "mmdebstrap"),
-    Need("gpg", "gpg"),
-    Need("rpm", "rpmbuild"),
-    Need("debian-archive-keyring", "/usr/share/keyrings/debian-archive-keyring.gpg"),
-    Need("golang-go", "go"),
-    Need("golang-github-influxdb-influxdb-dev", "/usr/share/gocode/src/github.com/influxdata/influxdb"),
-    Need("openssh-client", "ssh-keygen"),
-    Need("openssl", "openssl"),
+REQUIREMENTS = (
+    Requirement("podman", "podman"),
+    Requirement("runc", "runc"),
+    Requirement("iptables", "iptables"),
+    Requirement("mmdebstrap", "mmdebstrap"),
+    Requirement("gpg", "gpg"),
+    Requirement("rpm", "rpmbuild"),
+    Requirement("debian-archive-keyring", "/usr/share/keyrings/debian-archive-keyring.gpg"),
+    Requirement("golang-go", "go"),
+    Requirement("golang-github-influxdb-influxdb-dev", "/usr/share/gocode/src/github.com/influxdata/influxdb"),
+    Requirement("openssh-client", "ssh-keygen"),
+    Requirement("openssl", "openssl"),
 )
 
 
 def setup() -> None:
-    """Install what is missing; no call of apt where nothing is."""
-    missing = [need.package for need in NEEDS if not need.met]
+    """Install missing packages. Do not call apt if none is missing."""
+    missing = [need.package for need in REQUIREMENTS if not need.met]
     if not missing:
         print("setup: nothing is missing")
         return
@@ -54,7 +54,7 @@ def setup() -> None:
 
 
 def debian_mirror() -> str | None:
-    """The Debian mirror this machine's apt uses, or None (mmdebstrap then takes its default) where it uses none."""
+    """Return the host's Debian mirror, or None for mmdebstrap's default."""
     if chosen := os.environ.get("DBFLEET_LAB_MIRROR"):
         return chosen
     if mirror := _configured_mirror():
@@ -77,7 +77,7 @@ def _configured_mirror() -> str | None:
 
 
 def _podman_network(missing: list[str]) -> list[str]:
-    """podman only recommends its network programs; their name depends on the release."""
+    """Return podman's network packages, which it only recommends and whose names vary by version."""
     if "podman" not in missing:
         return []
     known = run(["apt-cache", "pkgnames", "netavark"]).stdout.split()

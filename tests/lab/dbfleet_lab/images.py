@@ -30,18 +30,18 @@ rm -rf /etc/apt /etc/dpkg /etc/debconf.conf /var/lib/apt /var/lib/dpkg /var/lib/
 
 @dataclass(frozen=True)
 class Image:
-    """One kind of node; its folder below images/ lists the packages and holds the script that finishes the tree."""
+    """A node image. Its directory in images/ has a package list and a customization script."""
 
     name: str
     suite: str
     python: str
     systemd: bool
     packages: str = "deb"
-    """The kind of packages that the databases come in."""
+    """The format of the database packages."""
     base: Image | None = None
-    """The image to whose tree this one only adds something."""
+    """The image that this one extends."""
     common: tuple[str, ...] = ()
-    """The recipes that come before its own, which it shares with others."""
+    """Shared recipes, applied before its own."""
 
     @property
     def recipes(self) -> list[Path]:
@@ -56,13 +56,13 @@ class Image:
         return f"localhost/dbfleet-lab-{self.name}:{self.digest}"
 
     def build(self, cache: Cache, podman: Podman) -> str:
-        """The image's name; the tree is bootstrapped and imported only where it is missing."""
+        """Return the image's tag, building and importing it if needed."""
         if podman.run("image", "exists", self.tag, check=False).returncode:
             labels = [f"--change=LABEL {LABEL}=1", f"--change=LABEL {LABEL}.image={self.name}"]
             podman.run("import", "--quiet", *labels, str(self.tree(cache)), self.tag)
         return self.tag
 
-    def equipped(self, podman: Podman, dependencies: Sequence[str]) -> str:
+    def with_packages(self, podman: Podman, dependencies: Sequence[str]) -> str:
         """Return the tag that nodes run: the image plus these Debian packages and, on rpm images, minus Debian's tools."""
         steps = [EQUIP] if dependencies else []
         if self.packages == "rpm":
@@ -82,7 +82,7 @@ class Image:
         return tag
 
     def bytecode(self, cache: Cache) -> list[str]:
-        """The volumes with which all nodes share the byte code of Ansible's modules; Python 2 cannot."""
+        """Return the volumes that share the bytecode of Ansible's modules among Python 3 nodes."""
         if self.python != "/usr/bin/python3":
             return []
         custom = RECIPES / "sitecustomize.py"
@@ -101,7 +101,7 @@ class Image:
     def _bootstrap(self, output: Path, start: Sequence[str]) -> None:
         hooks = [*start, *(f"--customize-hook={recipe / 'customize'}" for recipe in self.recipes)]
         mirror = debian_mirror()
-        # Where it fails, it hangs up on its whole process group, which would be the lab's.
+        # On failure mmdebstrap sends SIGHUP to its process group, which must not be the lab's.
         alone = ["setsid", "--wait", "mmdebstrap"]
         command = [*alone, *self._options(), *hooks, self.suite, str(output), *([mirror] if mirror else [])]
         run(as_root(command, SYSTEM_PATH), timeout=1800)

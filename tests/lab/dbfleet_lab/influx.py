@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""As much of InfluxDB's HTTP API as the lab needs, on the standard library."""
+"""A minimal InfluxDB client that needs only the standard library."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ PORT = 8086
 
 @dataclass
 class Influx:
-    """One server, spoken to over one connection."""
+    """A client with one connection to one server."""
 
     address: str
     credentials: tuple[str, str] | None = None
@@ -43,7 +43,7 @@ class Influx:
         self._connection.close()
 
     def wait(self, limit: float = PATIENCE) -> str:
-        """Wait until the server answers /ping; returns the version it gives."""
+        """Wait until /ping responds and return the version."""
         deadline = time.monotonic() + limit
         while True:
             try:
@@ -52,18 +52,18 @@ class Influx:
                 self._connection.close()
                 if time.monotonic() > deadline:
                     raise LabError(
-                        f"influxd on {self.address} does not answer /ping after {limit:.0f} s: {error}"
+                        f"influxd on {self.address} does not respond to /ping after {limit:.0f} s: {error}"
                     ) from error
                 time.sleep(0.1)
 
     def query(self, statement: str, tolerate: str | None = None, **parameters: str) -> list[dict[str, Any]]:
-        """Run one InfluxQL statement; an error that holds the text `tolerate` counts as an empty answer.
+        """Run one InfluxQL statement. An error that contains `tolerate` counts as an empty result.
 
-        Before 0.13 no other method than GET is taken, and later releases take it too. A long answer comes in pieces, each with a
-        part of a series: in one piece, older releases cut it off after 10,000 rows.
+        Uses GET, the only method accepted before 0.13, and chunked responses, because older versions truncate others at
+        10,000 rows.
         """
         found: list[dict[str, Any]] = []
-        for piece in _pieces(self._call("GET", "/query", {"q": statement, "chunked": "true", **parameters}).body):
+        for piece in _chunks(self._call("GET", "/query", {"q": statement, "chunked": "true", **parameters}).body):
             result = piece["results"][0] if "results" in piece else piece
             if error := result.get("error"):
                 if tolerate and tolerate in error:
@@ -97,8 +97,8 @@ class _Response:
     body: str
 
 
-def _pieces(body: str) -> Iterator[dict[str, Any]]:
-    """The pieces of an answer; before 0.12, nothing is between them."""
+def _chunks(body: str) -> Iterator[dict[str, Any]]:
+    """Split a response into chunks. Before 0.12 they have no separator."""
     decoder = json.JSONDecoder()
     while body:
         piece, end = decoder.raw_decode(body)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""InfluxDB's packages, laid out and named as the vendor's: the releases, and the packages that must be refused."""
+"""InfluxDB packages with the vendor's layout and names, plus variants that must be rejected."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ TELEGRAF = RECIPES / "telegraf"
 
 
 def sources() -> str:
-    """A short name for all that the packages are made of."""
+    """Return a digest of the packages' sources."""
     engines = [engine.name for engine in (*RELEASES.values(), BAD)]
     return digest([INFLUXDB, TELEGRAF, Path(__file__), Path(deb.__file__), Path(rpm.__file__)], *engines)
 
@@ -36,18 +36,18 @@ def file_name(version: str, name: str = "influxdb", architecture: str = "amd64")
 
 
 def rpm_name(version: str) -> str:
-    """The same for an rpm package."""
+    """Return the vendor's rpm file name."""
     return f"influxdb-{version}.x86_64.rpm"
 
 
 def fill(cache: Cache, packages: Path) -> None:
-    """Pack them all."""
+    """Build all deb packages."""
     for package in _debs(cache):
         package.pack(packages)
 
 
 def fill_rpms(cache: Cache, packages: Path) -> None:
-    """Pack those that nodes of Red Hat's kind are upgraded between."""
+    """Build the rpm packages."""
     debs = [_influxdb(version, RELEASES[version].build(cache)) for version in ("0.11.1", "1.3.9", "1.4.3")]
     for one in (*debs, _bad(cache)):
         Rpm(one.file.parent / rpm_name(one.version.partition("-")[0]), one, RPM_SCRIPTS).pack(packages)
@@ -59,14 +59,14 @@ def _debs(cache: Cache) -> list[Deb]:
         Path("other", file_name("1.4.3", name="telegraf")),
         "telegraf",
         "1.4.3-1",
-        "Stand-in of the dbfleet lab for another product",
+        "The dbfleet lab's placeholder for another product",
         _fill_telegraf,
     )
     foreign = Deb(
         Path("other", file_name("1.4.3", architecture="armhf")),
         "influxdb",
         "1.4.3-1",
-        "Stand-in of the dbfleet lab for a package of another architecture",
+        "The dbfleet lab's placeholder for a package of another architecture",
         partial(_fill_foreign, "1.4.3"),
         architecture="armhf",
     )
@@ -78,7 +78,7 @@ def _bad(cache: Cache) -> Deb:
 
 
 def _influxdb(version: str, programs: Path, folder: str = ".", remark: str = "") -> Deb:
-    around = " in a stand-in" if influxdb_0_11.is_old(version) else ""
+    around = " in a simulator" if influxdb_0_11.is_old(version) else ""
     text = f"Debian's InfluxDB engine{around} stamped {version} for the dbfleet lab{remark}"
     contents = partial(_fill_influxdb, version, programs)
     return Deb(Path(folder, file_name(version)), "influxdb", f"{version}-1", text, contents)
@@ -87,8 +87,7 @@ def _influxdb(version: str, programs: Path, folder: str = ".", remark: str = "")
 def _fill_influxdb(version: str, programs: Path, tree: Path) -> None:
     for program in ("influxd", "influx", "influx_tsm"):
         copy(programs / program, tree / "usr/bin" / program, 0o755)
-    own = INFLUXDB if influxdb_0_11.is_old(version) else programs
-    copy(own / "influx_inspect", tree / "usr/bin/influx_inspect", 0o755)
+    copy(INFLUXDB / "influx_inspect", tree / "usr/bin/influx_inspect", 0o755)
     _fill_scripts(version, tree)
 
 
@@ -102,14 +101,14 @@ def _fill_telegraf(tree: Path) -> None:
 
 
 def _fill_scripts(version: str, tree: Path) -> None:
-    """Everything of an influxdb package but the programs."""
+    """Add everything except the binaries to a package tree."""
     copy(INFLUXDB / f"influxdb-{version}.conf", tree / "etc/influxdb/influxdb.conf")
     copy(INFLUXDB / "logrotate", tree / "etc/logrotate.d/influxdb")
     old = influxdb_0_11.is_old(version)
     scripts = tree / "usr/lib/influxdb/scripts"
     copy(INFLUXDB / ("influxdb-to-file.service" if old else "influxdb.service"), scripts / "influxdb.service")
     init = (INFLUXDB / "init.sh").read_text(encoding="utf-8")
-    # What `status` answers for a server that does not run has changed with 1.0.
+    # The result of `status` for a stopped server changed in 1.0.
     write(scripts / "init.sh", init.replace("not_running=1\n", "not_running=3\n") if old else init, 0o755)
     for empty in ("var/lib/influxdb", "var/log/influxdb"):
         (tree / empty).mkdir(parents=True)

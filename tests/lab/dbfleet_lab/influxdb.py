@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""InfluxDB on the nodes of a fleet: each a server of its own."""
+"""Provisions standalone InfluxDB servers."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from dbfleet_lab.influx import Influx
 from dbfleet_lab.keys import Certificate
 from dbfleet_lab.node import PRODUCTION, RECORDED, SMALL, Node
 from dbfleet_lab.podman import Podman
-from dbfleet_lab.product import Database, Fleet, FleetSpec, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, in_parallel
 from dbfleet_lab.shell import LabError
 
 CONFIG = "/etc/influxdb/influxdb.conf"
@@ -28,7 +28,7 @@ TLS_FOLDER = "/etc/influxdb/tls"
 
 
 class InfluxDB(Database):
-    """The fleets that the lab had first."""
+    """InfluxDB 0.10 and later."""
 
     name = group = "influxdb"
     prefix = "influx"
@@ -38,13 +38,13 @@ class InfluxDB(Database):
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)
         if spec.balancers:
-            raise LabError("the lab has load balancers only before clusters, which influxdb has none of")
+            raise LabError("--balancers needs a clustered product, and influxdb is standalone")
         if spec.data == RECORDED and spec.version not in influxdb_0_11.RECORDED:
-            raise LabError(f"nothing is recorded of {spec.version}, only of {', '.join(influxdb_0_11.RECORDED)}")
+            raise LabError(f"no recorded data for {spec.version}; available: {', '.join(influxdb_0_11.RECORDED)}")
         if spec.data == RECORDED and spec.version == "0.10.3" and spec.auth:
-            raise LabError("the recorded 0.10.3 has no users, so that nobody could log in")
+            raise LabError("the recorded 0.10.3 has no users, so --auth is not supported")
         if spec.https and influxdb_0_11.is_old(spec.version):
-            raise LabError(f"the lab has no HTTPS for {spec.version}, whose settings for it are others")
+            raise LabError(f"--https is not supported for {spec.version}")
 
     def nodes(self, spec: FleetSpec) -> list[Node]:
         return [
@@ -62,7 +62,7 @@ class InfluxDB(Database):
         ]
 
     def provision(self, fleet: Fleet) -> None:
-        side_by_side(partial(_provision, fleet), fleet.of(self))
+        in_parallel(partial(_provision, fleet), fleet.of(self))
 
     def host_variables(self, fleet: Fleet, node: Node) -> dict[str, Any]:
         model = {"lab_model": str(model_file(node, fleet.cache))} if node.data == PRODUCTION else {}
@@ -73,7 +73,7 @@ class InfluxDB(Database):
         if fleet.spec.auth:
             variables["influxdb_admin_user"], variables["influxdb_admin_password"] = _admin(fleet.spec.data)
         if fleet.spec.https:
-            variables["influxdb_ca_path"] = str(keys.authority(fleet.cache))
+            variables["influxdb_ca_path"] = str(keys.ca_certificate(fleet.cache))
         return variables
 
     def load(self, node: Node, cache: Cache) -> str:
@@ -83,8 +83,10 @@ class InfluxDB(Database):
 
 
 def client(node: Node, cache: Cache) -> Influx:
-    """The server of a node, as its administrator."""
-    return Influx(node.address, _admin(node.data) if node.auth else None, keys.authority(cache) if node.https else None)
+    """Return an administrator's client for a node."""
+    return Influx(
+        node.address, _admin(node.data) if node.auth else None, keys.ca_certificate(cache) if node.https else None
+    )
 
 
 def model_file(node: Node, cache: Cache) -> Path:
@@ -93,7 +95,7 @@ def model_file(node: Node, cache: Cache) -> Path:
 
 
 def start(node: Node, podman: Podman, cache: Cache) -> str:
-    """Start the service and wait until it answers; returns the version it gives."""
+    """Start the service, wait until it responds, and return its version."""
     node.run(podman, "service", "influxdb", "start")
     return client(node, cache).wait()
 
@@ -146,24 +148,24 @@ def _flush(node: Node, podman: Podman) -> None:
 
 
 def _configure(node: Node, podman: Podman, server: Certificate | None) -> None:
-    """Edit the packaged configuration: nothing is reported to the vendor, and the fleet may want authentication or TLS."""
+    """Disable usage reporting, and enable authentication and TLS if requested."""
     http = {"auth-enabled": "true"} if node.auth else {}
-    # What was recorded grows older every day, and may not expire under a test.
+    # Recorded data ages, and must not expire during a test.
     retention = {"enabled": "false"} if node.data == RECORDED else {}
     if server:
         http.update(_tls_settings())
         _install_certificate(node, podman, server)
     packaged = node.run(podman, "cat", CONFIG)
-    silent = without_reports(packaged)
+    silent = disable_reporting(packaged)
     edited = _with_settings(_with_settings(silent, "http", http), "retention", retention)
     if edited != packaged:
         podman.write(node.container, CONFIG, edited)
 
 
 def _outlive_the_server(node: Node, podman: Podman) -> None:
-    """Have the shell that starts releases before 1.0 end after the server.
+    """Make the wrapper shell of versions before 1.0 exit after the server.
 
-    Otherwise, systemd does not see in a container that the last process is gone, and a stop takes 90 s.
+    Otherwise systemd in a container misses the exit of the last process, and a stop takes 90 s.
     """
     node.run(podman, "sed", "-i", 's|sh -c "/usr/bin/influxd|sh -c "trap : TERM; /usr/bin/influxd|', UNIT)
     node.run(podman, "systemctl", "daemon-reload")
@@ -178,10 +180,10 @@ def _install_certificate(node: Node, podman: Podman, server: Certificate) -> Non
 
 
 def _unpack(node: Node, podman: Podman) -> None:
-    """Put the folder of a real server of the release into the place of the packaged one, which is empty."""
+    """Replace the empty data directory with one recorded from a real server."""
     inside = node.put(podman, influxdb_0_11.RECORDED[node.version])
     node.run(podman, "tar", "-xzf", inside, "-C", STORAGE)
-    # The recorded 0.10.3 served its metadata at another port than the packaged one does, and would look for it there.
+    # The recorded 0.10.3 expects its meta service on a non-default port.
     node.run(podman, "sed", "-i", "s/:18491/:8091/", f"{STORAGE}/meta/node.json")
     node.run(podman, "chown", "-R", "influxdb:influxdb", STORAGE)
     node.run(podman, "rm", inside)
@@ -199,13 +201,13 @@ def _tls_settings() -> dict[str, str]:
     }
 
 
-def without_reports(packaged: str) -> str:
-    """The packaged configuration with the vendor's statistics of usage turned off, which genuine servers send."""
+def disable_reporting(packaged: str) -> str:
+    """Return the packaged configuration with usage reporting disabled."""
     return re.sub("^(# )?reporting-disabled = false$", "reporting-disabled = true", packaged, flags=re.MULTILINE)
 
 
 def _with_settings(packaged: str, section: str, settings: Mapping[str, str]) -> str:
-    """Change the samples of one section, commented or not, into settings, as a person with an editor does."""
+    """Set keys in one section by editing their sample lines, whether commented out or not."""
     before, header, rest = packaged.partition(f"\n[{section}]\n")
     body, separator, after = rest.partition("\n[")
     for key, value in settings.items():

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Releases before 0.12: the lab's own programs around Debian's engine, and what was recorded from the real ones."""
+"""InfluxDB before 0.12: the lab's wrappers around Debian's engine, and recordings from real servers."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ SOURCES = LAB_DIR / "influxdb_0_11"
 FIXTURES = LAB_DIR.parent / "fixtures"
 WITH_OLD_SHARDS = FIXTURES / "influxdb/datadir-0.10.3.tar.gz"
 CONVERTED = FIXTURES / "influxdb-0.10.3/datadir-converted.tar.gz"
-# The folders of real servers, by release, and the administrator in that of 0.11.1; that of 0.10.3 has no users.
+# Recorded data directories by version, and the administrator of 0.11.1. 0.10.3 has no users.
 RECORDED = {"0.10.3": WITH_OLD_SHARDS, "0.11.1": FIXTURES / "metastore/folders-0.11.1.tar.gz"}
 RECORDED_ADMIN = ("admin", "adminpw")
 
-# Where the programs stand in the engine's tree: below services/meta, whose internal messages are those of raft.db.
+# The wrappers are compiled under services/meta, to import the internal messages that raft.db uses.
 PLACE = "services/meta/dbfleet_lab"
 
 
-# What the engine's HTTP service writes otherwise than that of the time: a file, and texts that each stand in it once.
+# Patches that restore the old HTTP responses: a file, and strings that each occur once in it.
 ANSWERS = {
     "services/httpd/response_writer.go": {
         '\t"net/http"\n': '\t"net/http"\n\t"regexp"\n',
@@ -48,12 +48,12 @@ ANSWERS = {
 
 
 def is_old(version: str) -> bool:
-    """Whether a release is of that time: its metadata in raft.db, "-1" in the package's file name."""
+    """Return whether a version is before 0.12, with metadata in raft.db and "-1" in its package name."""
     return version in RECORDED
 
 
 def sources() -> str:
-    """A short name for all that the programs are made of."""
+    """Return a digest of the binaries' sources."""
     return digest([SOURCES, Path(__file__), WITH_OLD_SHARDS, CONVERTED, *(_defaults(version) for version in RECORDED)])
 
 
@@ -64,18 +64,18 @@ def overlay(program: str, version: str, project: Path, folder: Path) -> Path:
     files = {path.name: path for path in (*(SOURCES / program).glob("*.go"), generated)}
     replace = {str(project / PLACE / program / name): str(path) for name, path in files.items()}
     if program == "influxd":
-        replace.update({str(project / name): str(_answering(project / name, folder)) for name in ANSWERS})
+        replace.update({str(project / name): str(_patch_responses(project / name, folder)) for name in ANSWERS})
     listing = folder / "overlay.json"
     listing.write_text(json.dumps({"Replace": replace}), encoding="utf-8")
     return listing
 
 
-def _answering(source: Path, folder: Path) -> Path:
-    """A file of the engine that answers as the old releases did."""
+def _patch_responses(source: Path, folder: Path) -> Path:
+    """Return an engine source file patched to give the old responses."""
     text = source.read_text(encoding="utf-8")
     for former, ours in ANSWERS[f"services/httpd/{source.name}"].items():
         if text.count(former) != 1:
-            raise LabError(f"{source} does not have {former!r} once; adapt influxdb_0_11.py to this release")
+            raise LabError(f"{source} does not have {former!r} once; adapt influxdb_0_11.py to this version")
         text = text.replace(former, ours)
     patched = folder / source.name
     patched.write_text(text, encoding="utf-8")
@@ -83,7 +83,7 @@ def _answering(source: Path, folder: Path) -> Path:
 
 
 def _recorded(version: str) -> str:
-    """Go source with the recorded files; go's own way to embed files does not see those of an overlay."""
+    """Return Go source that contains the recorded files, because go:embed ignores overlays."""
     defaults = _defaults(version).read_bytes() if version in RECORDED else b""
     shards = "".join(f"\t{_literal(name.encode())}: {_literal(content)},\n" for name, content in _converted().items())
     return (
@@ -97,7 +97,7 @@ def _defaults(version: str) -> Path:
 
 
 def _converted() -> Mapping[str, bytes]:
-    """What the real influx_tsm made of each recorded b1 and bz1 shard, by the checksum of that."""
+    """Return the real influx_tsm's output for each recorded b1 and bz1 shard, by input checksum."""
     made = dict(_files(CONVERTED))
     return {
         hashlib.sha256(shard).hexdigest(): made[f"{path}/000000001-000000001.tsm"]

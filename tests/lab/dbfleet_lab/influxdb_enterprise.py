@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters of InfluxDB: meta nodes that know who is a member, and data nodes that share the data."""
+"""Provisions InfluxDB clusters of meta and data nodes."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from dbfleet_lab import enterprise_packages, fixture, packages
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.haproxy import Balancing, HAProxy
 from dbfleet_lab.influx import PORT, Influx
-from dbfleet_lab.influxdb import CONFIG, without_reports
+from dbfleet_lab.influxdb import CONFIG, disable_reporting
 from dbfleet_lab.meta import META_PORT, RPC_PORT, MetaNode
 from dbfleet_lab.node import BARE, SMALL, Node
-from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import LabError, wait_until
 
 META_CONFIG = "/etc/influxdb/influxdb-meta.conf"
 IMAGES = ("debian12", "rhel8")
-"""Those that its nodes may have; the meta nodes have that of their first data node."""
+"""The supported images. Meta nodes use that of the first data node."""
 META_NODES = 3
-"""One can be away, and the others still decide."""
+"""Enough to keep a quorum with one node down."""
 COPIES = 2
-"""Of each shard. One data node can be away, and the other still answers."""
-# A request to a server that does not answer fails, as it does with HAProxy's own settings, only sooner.
+"""The replication factor, which lets one data node be down."""
+# A request to an unresponsive server fails as with HAProxy's defaults, but sooner.
 BALANCING = Balancing(
     port=PORT,
     stats_uri="/_haproxy_stats",
@@ -51,7 +51,7 @@ backend influxdb{suffix}
 
 
 class MetaNodes(Product):
-    """Three in each cluster; the data nodes come after them."""
+    """Three meta nodes per cluster, provisioned before the data nodes."""
 
     name = "influxdb-meta"
     group = "influxdb_enterprise"
@@ -65,7 +65,7 @@ class MetaNodes(Product):
         return [_node(spec, self, index, *cluster) for index, cluster in enumerate(members)]
 
     def provision(self, fleet: Fleet) -> None:
-        side_by_side(partial(_install, fleet, META_CONFIG), fleet.of(self))
+        in_parallel(partial(_install, fleet, META_CONFIG), fleet.of(self))
         for nodes in fleet.clusters(self).values():
             for node in nodes:
                 MetaNode(nodes[0].address).join(f"{node.hostname}:{META_PORT}")
@@ -78,7 +78,7 @@ class MetaNodes(Product):
 
 
 class Balancers(HAProxy):
-    """They stand before the data nodes, and are no part of an upgrade."""
+    """Load balancers in front of the data nodes. They are not upgraded."""
 
     group = "balancers"
 
@@ -90,7 +90,7 @@ class Balancers(HAProxy):
 
 
 class DataNodes(Database):
-    """They hold the data, each all of it where there are no more than two."""
+    """Data nodes. With at most two, each has all the data."""
 
     name = "influxdb-data"
     group = "influxdb_enterprise"
@@ -101,9 +101,9 @@ class DataNodes(Database):
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)
         if spec.auth or spec.https or spec.data not in (SMALL, "none") or spec.version == BARE:
-            raise LabError(f"{self.name} has none of --auth, --https, --data recorded and bare nodes here")
+            raise LabError(f"{self.name} does not support --auth, --https, --data recorded or --version none")
         if not set(IMAGES).issuperset(spec.images):
-            raise LabError(f"nodes of {self.name} are of the image {' or '.join(IMAGES)}")
+            raise LabError(f"{self.name} needs the image {' or '.join(IMAGES)}")
 
     @property
     def balancers(self) -> HAProxy:
@@ -118,7 +118,7 @@ class DataNodes(Database):
         ]
 
     def provision(self, fleet: Fleet) -> None:
-        side_by_side(partial(_install, fleet, CONFIG), fleet.of(self))
+        in_parallel(partial(_install, fleet, CONFIG), fleet.of(self))
         metas = fleet.clusters(MetaNodes())
         for cluster, nodes in fleet.clusters(self).items():
             self._join(MetaNode(metas[cluster][0].address), nodes)
@@ -128,7 +128,7 @@ class DataNodes(Database):
     def host_variables(self, fleet: Fleet, node: Node) -> dict[str, Any]:
         variables = super().host_variables(fleet, node) | {"influxdb_enterprise_package": self.name}
         if fleet.spec.balancers:
-            variables["influxdb_enterprise_balancers"] = self.balancers.watched_by(fleet, node.cluster)
+            variables["influxdb_enterprise_balancers"] = self.balancers.inventory_entries(fleet, node.cluster)
         return variables
 
     def variables(self, _fleet: Fleet) -> dict[str, Any]:
@@ -143,7 +143,7 @@ class DataNodes(Database):
     def _join(meta: MetaNode, nodes: Sequence[Node]) -> None:
         for node in nodes:
             meta.add_data(f"{node.hostname}:{RPC_PORT}")
-        wait_until("all members say which release they are", meta.is_whole)
+        wait_until("all members report their version", meta.has_all_versions)
 
 
 def _node(spec: FleetSpec, product: Product, index: int, cluster: str, image: str) -> Node:
@@ -159,10 +159,10 @@ def _node(spec: FleetSpec, product: Product, index: int, cluster: str, image: st
 
 
 def _install(fleet: Fleet, config: str, node: Node) -> None:
-    """Install, and tell the server by which name the others find it, as its manual asks."""
+    """Install the package and set the hostname that other nodes use."""
     podman = fleet.podman
     node.install(podman, packages.find(fleet.cache, node.product, node.version, node.kind.packages))
-    packaged = without_reports(node.run(podman, "cat", config))
+    packaged = disable_reporting(node.run(podman, "cat", config))
     named = re.sub(r"^(# )?hostname = .*$", f'hostname = "{node.hostname}"', packaged, count=1, flags=re.MULTILINE)
     podman.write(node.container, config, named)
     node.run(podman, "service", node.product.replace("influxdb-data", "influxdb"), "start")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""InfluxDB before 0.9 on the nodes of a fleet: each a server of its own, or several one cluster."""
+"""Provisions InfluxDB before 0.9, standalone or clustered."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from typing import Any
 
 from dbfleet_lab import influxdb_legacy_fixture, influxdb_legacy_packages, packages
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.influxdb import without_reports
+from dbfleet_lab.influxdb import disable_reporting
 from dbfleet_lab.influxdb_legacy_fixture import LegacyInflux
 from dbfleet_lab.node import RECORDED, SMALL, Node
-from dbfleet_lab.product import Database, Fleet, FleetSpec, side_by_side
+from dbfleet_lab.product import Database, Fleet, FleetSpec, in_parallel
 from dbfleet_lab.shell import LabError
 
 SHARED = "/opt/influxdb/shared"
@@ -24,7 +24,7 @@ RAFT_PORT = 8090
 
 
 class InfluxDBLegacy(Database):
-    """Servers of the simulator; nodes with one cluster's name are one cluster, and the first of them leads it."""
+    """Simulated servers. Nodes with the same cluster name form a cluster, led by the first."""
 
     name = group = "influxdb_legacy"
     prefix = "influx"
@@ -34,7 +34,7 @@ class InfluxDBLegacy(Database):
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)
         if spec.auth or spec.https or spec.balancers or spec.data == RECORDED:
-            raise LabError(f"{self.name} has no --auth, --https, --balancers or --data {RECORDED} here")
+            raise LabError(f"{self.name} does not support --auth, --https, --balancers or --data {RECORDED}")
 
     def nodes(self, spec: FleetSpec) -> list[Node]:
         return [
@@ -53,7 +53,7 @@ class InfluxDBLegacy(Database):
     def provision(self, fleet: Fleet) -> None:
         clusters = fleet.clusters(self)
         alone = [[node] for node in clusters.pop("", [])]
-        side_by_side(partial(self._provision, fleet), [*alone, *clusters.values()])
+        in_parallel(partial(self._provision, fleet), [*alone, *clusters.values()])
 
     def variables(self, _fleet: Fleet) -> dict[str, Any]:
         user, password = influxdb_legacy_fixture.ADMIN
@@ -63,7 +63,7 @@ class InfluxDBLegacy(Database):
         return f"{influxdb_legacy_fixture.load(client(node), node.name)} points"
 
     def _provision(self, fleet: Fleet, nodes: Sequence[Node]) -> None:
-        """Make one cluster: a server joins by one that runs already."""
+        """Provision one cluster. Each server joins through a running one."""
         for node in nodes:
             node.install(fleet.podman, packages.find(fleet.cache, node.product, node.version, node.kind.packages))
             packaged = node.run(fleet.podman, "cat", CONFIG)
@@ -76,14 +76,14 @@ class InfluxDBLegacy(Database):
 
 
 def client(node: Node) -> LegacyInflux:
-    """The server of a node."""
+    """Return a client for a node."""
     return LegacyInflux(node.address)
 
 
 def configured(packaged: str, name: str, first: str) -> str:
-    """The packaged configuration with the node's own name, and the server by which it joins, unless it is that one."""
+    """Return the packaged configuration with the node's hostname and, except on the seed, the seed server."""
     seeds = f'seed-servers = ["{first}:{RAFT_PORT}"]' if name != first else "seed-servers = []"
-    named, names = re.subn("^# hostname = .*$", f'hostname = "{name}"', without_reports(packaged), flags=re.MULTILINE)
+    named, names = re.subn("^# hostname = .*$", f'hostname = "{name}"', disable_reporting(packaged), flags=re.MULTILINE)
     seeded, seedings = re.subn("^# seed-servers = .*$", seeds, named, flags=re.MULTILINE)
     if (names, seedings) != (1, 1):
         raise LabError("the packaged configuration lacks the samples of 'hostname' and 'seed-servers'")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients of InfluxDB before 0.9: one writes while the server is upgraded and remembers, one reads all there is."""
+"""Clients of InfluxDB before 0.9: a writer that runs during an upgrade, and a reader of all data."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ FAILED = (LabError, OSError, http.client.HTTPException)
 
 @dataclass
 class LegacyWriter:
-    """Write one point after the other, each again and again until it is acknowledged, until the block is left."""
+    """Writes points sequentially for the duration of the block, retrying each until it is acknowledged."""
 
     influx: LegacyInflux
     series: str
@@ -35,7 +35,7 @@ class LegacyWriter:
     _thread: threading.Thread | None = None
 
     def __enter__(self) -> LegacyWriter:
-        self._thread = threading.Thread(target=self._write_on, daemon=True)
+        self._thread = threading.Thread(target=self._write_loop, daemon=True)
         self._thread.start()
         return self
 
@@ -43,13 +43,10 @@ class LegacyWriter:
         self._stop.set()
         assert self._thread is not None
         self._thread.join(timeout=150)
-        assert not self._thread.is_alive(), "the writer never got an answer"
+        assert not self._thread.is_alive(), "the writer never got a response"
 
     def lost(self) -> list[int]:
-        """Return the acknowledged points that the server does not have.
-
-        Raises LabError or OSError where it cannot be asked: no answer is no proof.
-        """
+        """Return the acknowledged points that the server lacks. Raise LabError or OSError if it is unreachable."""
         held = {
             dict(zip(table["columns"], row, strict=True))["n"]
             for table in self.influx.query(DATABASE, f'select n from "{self.series}"')
@@ -57,7 +54,7 @@ class LegacyWriter:
         }
         return sorted(set(range(1, self.acknowledged + 1)) - held)
 
-    def _write_on(self) -> None:
+    def _write_loop(self) -> None:
         while not self._stop.is_set():
             number, moment = self.acknowledged + 1, time.time_ns() // 1_000_000
             while self.acknowledged < number and not self._stop.wait(self.interval):
@@ -76,7 +73,7 @@ class LegacyWriter:
 
 
 def holdings(influx: LegacyInflux) -> dict[str, list[Any]]:
-    """Return of each series the number of its points and a digest of them, whatever their order."""
+    """Return each series' point count and an order-independent digest."""
     return {
         f"{database['name']} {table['name']}": _summary(table)
         for database in influx.get("/db")
@@ -85,7 +82,7 @@ def holdings(influx: LegacyInflux) -> dict[str, list[Any]]:
 
 
 def _summary(table: dict[str, Any]) -> list[Any]:
-    """A value that is not there is as good as none: which columns a row shows differs between the releases."""
+    """Treat missing and null values alike, because versions return different columns."""
     rows = (dict(zip(table["columns"], row, strict=True)) for row in table["points"])
     points = sorted(json.dumps({key: row[key] for key in sorted(row) if row[key] is not None}) for row in rows)
     return [len(points), hashlib.sha256("\n".join(points).encode()).hexdigest()]

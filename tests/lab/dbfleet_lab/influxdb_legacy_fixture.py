@@ -1,11 +1,11 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""As much of the HTTP API of InfluxDB before 0.9 as the lab needs, and the data that its nodes hold.
+"""A minimal client and the fixture data for InfluxDB before 0.9.
 
-The data has in it what a careless upgrade or comparison gets wrong: points of ten thousand minutes and more in one shard, so
-that a migration pauses; series for shards of both kinds, and more shards than `list series` of 0.7.3 can bear; values of
-every type, with letters beyond ASCII; an empty database. Values depend on the node's name, so that nodes mixed up are seen.
+One shard has over 10,000 points, so that a migration pauses. There are short-term and long-term shards, enough to break
+`list series` in 0.7.3, every value type, non-ASCII letters and an empty database. Values depend on the node's name, so
+that mixed-up nodes are detected.
 """
 
 from __future__ import annotations
@@ -36,16 +36,16 @@ TEXTS = ("plain", 'say "hello", twice', "back\\slash", "grün • 漢字 🙂", 
 
 @dataclass(frozen=True)
 class LegacyInflux:
-    """One server, as the administrator of its cluster."""
+    """A client for one server, authenticated as the cluster administrator."""
 
     address: str
 
     def wait(self) -> None:
-        """Wait until the server answers."""
+        """Wait until the server responds."""
         wait_until(f"influxdb on {self.address} answers", lambda: bool(self.version()))
 
     def version(self) -> str:
-        """The release that it says it is."""
+        """Return the version that the server reports."""
         with urllib.request.urlopen(f"http://{self.address}:{PORT}/ping", timeout=10) as answer:
             return str(answer.headers["X-Influxdb-Version"].split()[1].lstrip("v"))
 
@@ -53,11 +53,11 @@ class LegacyInflux:
         return self._call("GET", path, query)
 
     def post(self, path: str, content: object = None, tolerate: int = 0, **query: str) -> Any:
-        """Send something; a status that is tolerated counts as done."""
+        """Send a POST request. A tolerated status counts as success."""
         return self._call("POST", path, query, json.dumps(content).encode() if content is not None else b"", tolerate)
 
     def query(self, database: str, statement: str) -> list[dict[str, Any]]:
-        """Ask for points. That there are none is an error to 0.8, as for a time without a shard."""
+        """Query points, tolerating the errors that 0.8 returns for an empty result."""
         try:
             found: list[dict[str, Any]] = self.get(f"/db/{quote(database, safe='')}/series", q=statement)
         except LabError as error:
@@ -67,7 +67,7 @@ class LegacyInflux:
         return found
 
     def count(self, database: str, series: str, column: str) -> int:
-        """The number of points of a series; 0 where it is not there, which 0.8 takes for an error."""
+        """Return a series' point count, or 0 if it does not exist, which 0.8 reports as an error."""
         try:
             found = self.query(database, f'select count({column}) from "{series}"')
         except LabError:
@@ -90,7 +90,7 @@ class LegacyInflux:
 
 
 def load(influx: LegacyInflux, node: str) -> int:
-    """Create everything on one server; harmless where it exists. Returns the number of points written."""
+    """Load the data into one server, idempotently. Return the number of points written."""
     for database in DATABASES:
         influx.post("/db", {"name": database}, tolerate=409)
     influx.post("/db/metrics/users", {"name": "reader", "password": "lab-reader-pw"}, tolerate=400)
@@ -108,7 +108,7 @@ def load(influx: LegacyInflux, node: str) -> int:
 
 
 def _series(node: str) -> Iterator[tuple[str, str, list[str], list[list[Any]]]]:
-    """Database, name, columns and rows; with sequence numbers, so that a second time adds nothing."""
+    """Yield database, name, columns and rows. Sequence numbers make reloading idempotent."""
     chance = random.Random(node)
     hour = int(time.time()) // 3600 * 3600
 

@@ -15,13 +15,13 @@ from dbfleet_lab.rpm import Rpm
 
 HOME = LAB_DIR / "influxdb_legacy"
 RECIPES = HOME / "package"
-# Releases, with the one whose sample configuration each brings.
+# Maps each version to the version of its sample configuration.
 RELEASES = {"0.7.3": "0.7.3", "0.8.3": "0.8.3", "0.8.8": "0.8.3"}
 DEPENDS = "passwd, python3 | python2.7"
 
 
 def sources() -> str:
-    """A short name for all that the packages are made of."""
+    """Return a digest of the packages' sources."""
     return digest([RECIPES, *_simulator(), Path(__file__), Path(deb.__file__), Path(rpm.__file__)])
 
 
@@ -31,7 +31,7 @@ def file_name(version: str) -> str:
 
 
 def fill(_cache: Cache, packages: Path) -> None:
-    """Pack them all."""
+    """Build all deb packages."""
     for version in RELEASES:
         text = f"A simulator of InfluxDB {version} for the dbfleet lab"
         contents = partial(_fill, version)
@@ -39,12 +39,12 @@ def fill(_cache: Cache, packages: Path) -> None:
 
 
 def rpm_name(version: str) -> str:
-    """The same for an rpm package."""
+    """Return the vendor's rpm file name."""
     return f"influxdb-{version}-1.x86_64.rpm"
 
 
 def fill_rpms(_cache: Cache, packages: Path) -> None:
-    """Pack them all for nodes of Red Hat's kind, with the same script."""
+    """Build all rpm packages, with the same script."""
     for version in RELEASES:
         text = f"A simulator of InfluxDB {version} for the dbfleet lab"
         content = Deb(Path(), "influxdb", f"{version}-1", text, partial(_fill, version))
@@ -66,5 +66,5 @@ def _fill(version: str, tree: Path) -> None:
 
 
 def _simulator() -> list[Path]:
-    """Its modules, without what Python and tests leave beside them."""
+    """Return the simulator's source files."""
     return sorted((HOME / "influxdb_sim").glob("*.py"))

@@ -23,12 +23,12 @@ SSH_OPTIONS = (
 
 
 def render(fleet: Fleet, products: Sequence[Product], key: Path) -> str:
-    """The whole file; addresses change with every start of a fleet, so it belongs to that start alone."""
+    """Return the inventory's text. It is valid for one start of the fleet, because addresses change."""
     common = {
         "ansible_user": "root",
         "ansible_ssh_private_key_file": str(key),
         "ansible_ssh_args": " ".join(f"-o {option}" for option in SSH_OPTIONS),
-        # A new fleet may get the addresses of an old one, whose lingering connections it must not meet.
+        # A new fleet may reuse an old one's addresses, and must not reuse its SSH connections.
         "ansible_control_path_dir": str(fleet.folder / "cp"),
     }
     tree: dict[str, dict[str, dict[str, Any]]] = {}
@@ -46,7 +46,7 @@ def _access(node: Node) -> dict[str, Any]:
 
 
 def _yaml(tree: Mapping[str, Any], indent: str = "") -> Iterator[str]:
-    """All JSON is YAML, so that what is no folder of names needs no rules of its own."""
+    """Yield mappings as YAML blocks and other values as JSON, which is valid YAML."""
     for key, value in tree.items():
         if isinstance(value, Mapping):
             yield f"{indent}{key}:"

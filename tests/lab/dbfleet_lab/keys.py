@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keys that the lab makes for itself: one SSH key, one private certificate authority, and servers' certificates."""
+"""Generates the lab's SSH key, private CA and server certificates."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ class Certificate:
 
 
 def make(cache: Cache) -> Path:
-    """Make the keys that do not depend on a fleet; returns their folder."""
+    """Generate the keys that all fleets share and return their directory."""
     ssh_key(cache)
-    authority(cache)
+    ca_certificate(cache)
     return cache.part("secrets")
 
 
 def ssh_key(cache: Cache) -> Path:
-    """The private key that opens every node; the public one lies beside it."""
+    """Return the private SSH key for all nodes. The public key is next to it."""
     with cache.lock("secrets"):
         final = cache.part("secrets") / "ssh"
         if not final.exists():
@@ -41,8 +41,8 @@ def ssh_key(cache: Cache) -> Path:
     return final / "id"
 
 
-def authority(cache: Cache) -> Path:
-    """The authority's certificate; its key lies beside it."""
+def ca_certificate(cache: Cache) -> Path:
+    """Return the CA certificate. Its key is next to it."""
     with cache.lock("secrets"):
         final = cache.part("secrets") / "ca"
         if not final.exists():
@@ -72,8 +72,8 @@ def authority(cache: Cache) -> Path:
 
 
 def certificate(cache: Cache, folder: Path, name: str, address: str) -> Certificate:
-    """A certificate for a server's name and address, signed by the lab's authority."""
-    ca = authority(cache)
+    """Return a certificate for a server's name and address, signed by the lab's CA."""
+    ca = ca_certificate(cache)
     key, request, signed, extensions = (folder / f"{name}.{suffix}" for suffix in ("key", "csr", "pem", "ext"))
     extensions.write_text(f"subjectAltName=DNS:{name},IP:{address}\nextendedKeyUsage=serverAuth\n", encoding="ascii")
     run(["openssl", "req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", str(key), "-out", str(request)])

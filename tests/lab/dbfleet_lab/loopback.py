@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Servers that run on loopback, straight from an unpacked package, for as long as they are asked."""
+"""Runs servers on loopback from unpacked packages."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ HOST = "127.0.0.1"
 
 
 def ports(number: int) -> list[int]:
-    """Ports that nobody has; all are held until the last is found, so that they differ."""
+    """Return free ports. All are bound at once, so that they are distinct."""
     sockets = [socket.create_server((HOST, 0)) for _each in range(number)]
     found = [each.getsockname()[1] for each in sockets]
     for each in sockets:
@@ -31,7 +31,7 @@ def ports(number: int) -> list[int]:
 def ask(
     port: int, method: str, path: str, user: tuple[str, str] | None, body: str = "", host: str = HOST
 ) -> tuple[int, str]:
-    """Send one request; returns status and text of the answer."""
+    """Send one request; returns status and text of the response."""
     connection = http.client.HTTPConnection(host, port, timeout=60)
     headers = {"Authorization": "Basic " + base64.b64encode(":".join(user).encode()).decode()} if user else {}
     connection.request(method, path, body.encode(), headers)
@@ -40,7 +40,7 @@ def ask(
 
 
 def change(port: int, method: str, path: str, user: tuple[str, str], body: str = "", host: str = HOST) -> None:
-    """Send one request; what is refused is an error."""
+    """Send a request and fail if it is rejected."""
     status, text = ask(port, method, path, user, body, host)
     if status >= 300 or '"error"' in text:
         raise LabError(f"{method} {path} was refused: {status} {text}")
@@ -54,7 +54,7 @@ def running(
 
     def answers() -> bool:
         if process.poll() is not None:
-            raise SystemExit(f"{command[0]} ended with code {process.returncode}:\n{log.read_text(errors='replace')}")
+            raise SystemExit(f"{command[0]} exited with code {process.returncode}:\n{log.read_text(errors='replace')}")
         with socket.create_connection((host, port), 1):
             return True
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""As much of the meta nodes' HTTP API as the lab needs to form a cluster of InfluxDB: what influxd-ctl does."""
+"""A minimal meta node client that forms an InfluxDB cluster as influxd-ctl does."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ META_PORT, RPC_PORT = 8091, 8088
 
 @dataclass(frozen=True)
 class MetaNode:
-    """One of them."""
+    """A client for one meta node."""
 
     address: str
 
@@ -33,17 +33,17 @@ class MetaNode:
         self._post("/add-data", address)
 
     def members(self) -> list[dict[str, Any]]:
-        """Return all of them, as this node sees them."""
+        """Return the members as this node sees them."""
         with urllib.request.urlopen(f"http://{self.address}:{META_PORT}/show-cluster", timeout=10) as answer:
             found = json.load(answer)
         return [*(found["meta"] or []), *(found["data"] or [])]
 
-    def is_whole(self) -> bool:
-        """Say whether every member told its release."""
+    def has_all_versions(self) -> bool:
+        """Return whether every member has reported its version."""
         return all(member["version"] for member in self.members())
 
     def _post(self, path: str, address: str) -> None:
-        """Ask until it is done: a node that was just started refuses, and so does one that has no leader yet."""
+        """Retry a POST until it succeeds. A node rejects it just after startup or without a leader."""
         deadline = time.monotonic() + PATIENCE
         body = urlencode({"addr": address}).encode()
         # The simulator of InfluxDB Enterprise takes changes only from influxd-ctl.

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node: a container with an init system and an SSH server, whatever is installed in it."""
+"""A node: a container with an init system and an SSH server."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ SMALL, PRODUCTION, RECORDED, NODATA = "small", "production", "recorded", "none"
 
 @dataclass(frozen=True)
 class Node:
-    """What the lab must know of a node; all of it is kept in the container's labels."""
+    """A node's properties, all stored in the container's labels."""
 
     fleet: str
     name: str
@@ -38,7 +38,7 @@ class Node:
     domain: str = ""
     capabilities: tuple[str, ...] = ()
     needs: tuple[str, ...] = ()
-    """Packages of Debian that its image lacks."""
+    """Debian packages to add to its image."""
     address: str = ""
     state: str = ""
 
@@ -69,7 +69,7 @@ class Node:
 
     @property
     def hostname(self) -> str:
-        """The name the node has for itself and for the others; a full one where the product needs that."""
+        """The node's hostname, fully qualified if the product needs that."""
         return f"{self.name}.{self.domain}" if self.domain else self.name
 
     @property
@@ -86,11 +86,11 @@ class Node:
         labels = {"fleet": self.fleet, "node": self.name, "image": self.image, "version": self.version}
         labels.update(cluster=self.cluster, auth=str(self.auth), https=str(self.https), data=self.data)
         labels.update(product=self.product, domain=self.domain)
-        image = self.kind.equipped(podman, [*genuine.dependencies(self.product), *self.needs])
+        image = self.kind.with_packages(podman, [*genuine.dependencies(self.product), *self.needs])
         shared = self.kind.bytecode(podman.cache) if keep_bytecode else []
         libraries = couch_packages.volumes(podman.cache) if self.product == "couchdb" else []
         podman.run(
-            # With --rm, podman mounts the file system so that nothing in the node waits for this machine's disk.
+            # With --rm, podman uses a volatile mount, so that nothing waits for the host's disk.
             *["run", "--detach", "--rm", "--name", self.container, "--hostname", self.hostname, "--network", NETWORK],
             *["--label", f"{LABEL}=1", *(f"--label={LABEL}.{key}={value}" for key, value in labels.items())],
             *(f"--cap-add={capability}" for capability in self.capabilities),
@@ -98,7 +98,7 @@ class Node:
             *[f"--systemd={'always' if self.kind.systemd else 'false'}", image, "/sbin/init"],
         )
         if shared:
-            # The first Python keeps its own settings as byte code, which would look like an effect of the first run.
+            # Python writes bytecode on first use, which would look like a change made by the first run.
             self.run(podman, self.kind.python, "-c", "")
         podman.write(self.container, "/root/.ssh/authorized_keys", public_key.read_text(encoding="ascii"))
         booted = replace(self, address=podman.address(self.container))
@@ -106,11 +106,11 @@ class Node:
         return booted
 
     def run(self, podman: Podman, *command: str) -> str:
-        """Run a command in the node; returns what it printed."""
+        """Run a command on the node and return its output."""
         return podman.run("exec", self.container, *command).stdout
 
     def put(self, podman: Podman, file: Path) -> str:
-        """Copy a file into root's home; returns its place there."""
+        """Copy a file into root's home and return its path there."""
         inside = f"/root/{file.name}"
         podman.run("cp", str(file), f"{self.container}:{inside}")
         return inside
@@ -133,4 +133,4 @@ def _wait_for_ssh(address: str, limit: float = PATIENCE) -> None:
         except OSError:
             pass
         time.sleep(0.1)
-    raise LabError(f"no SSH server answers at {address}:22 after {limit:.0f} s; look into the node with: lab exec")
+    raise LabError(f"SSH does not respond at {address}:22 after {limit:.0f} s; inspect the node with: lab exec")

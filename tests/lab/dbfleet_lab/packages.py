@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The packages folder: what is installed on nodes, of all products."""
+"""Assembles the package directory from the package sets of all products."""
 
 from __future__ import annotations
 
@@ -27,22 +27,22 @@ from dbfleet_lab.deb import write
 
 
 @dataclass(frozen=True)
-class Shelf:
-    """The packages of one product, which are built anew only when something of that product has changed."""
+class PackageSet:
+    """One product's packages, rebuilt only when their sources change."""
 
     product: str
     sources: Callable[[], str]
     fill: Callable[[Cache, Path], None]
     file_name: Callable[[str], str]
-    is_rare: bool = False
-    """Few tests need it: it is made only where it is asked for by its name."""
+    on_demand: bool = False
+    """Built only when requested by name, because few tests need it."""
 
     @property
     def name(self) -> str:
         return f"{self.product}-{self.sources()}"
 
     def build(self, cache: Cache) -> Path:
-        """The folder with these packages; filled only where it is missing."""
+        """Return the directory of these packages, building them if needed."""
         final = cache.part("shelves") / self.name
         if not final.exists():
             with staged(final) as packages:
@@ -50,24 +50,24 @@ class Shelf:
         return final
 
 
-SHELVES = (
-    Shelf("influxdb", influx_packages.sources, influx_packages.fill, influx_packages.file_name),
-    Shelf("influxdb-rpm", influx_packages.sources, influx_packages.fill_rpms, influx_packages.rpm_name),
-    Shelf(
+PACKAGE_SETS = (
+    PackageSet("influxdb", influx_packages.sources, influx_packages.fill, influx_packages.file_name),
+    PackageSet("influxdb-rpm", influx_packages.sources, influx_packages.fill_rpms, influx_packages.rpm_name),
+    PackageSet(
         "influxdb_legacy",
         influxdb_legacy_packages.sources,
         influxdb_legacy_packages.fill,
         influxdb_legacy_packages.file_name,
     ),
-    Shelf(
+    PackageSet(
         "influxdb_legacy-rpm",
         influxdb_legacy_packages.sources,
         influxdb_legacy_packages.fill_rpms,
         influxdb_legacy_packages.rpm_name,
-        is_rare=True,
+        on_demand=True,
     ),
     *(
-        Shelf(
+        PackageSet(
             name,
             enterprise_packages.sources,
             partial(enterprise_packages.fill, name),
@@ -76,74 +76,78 @@ SHELVES = (
         for name in enterprise_packages.KINDS
     ),
     *(
-        Shelf(
+        PackageSet(
             f"{name}-rpm",
             enterprise_packages.sources,
             partial(enterprise_packages.fill_rpms, name),
             partial(enterprise_packages.rpm_name, name),
-            is_rare=True,
+            on_demand=True,
         )
         for name in enterprise_packages.KINDS
     ),
-    Shelf("couchdb", couch_packages.sources, couch_packages.fill, couch_packages.file_name),
-    Shelf("couchdb-rpm", couch_packages.sources, couch_packages.fill_rpms, couch_packages.rpm_name, is_rare=True),
-    Shelf("cloudant", cloudant_packages.sources, cloudant_packages.fill, cloudant_packages.file_name),
-    Shelf(
+    PackageSet("couchdb", couch_packages.sources, couch_packages.fill, couch_packages.file_name),
+    PackageSet(
+        "couchdb-rpm", couch_packages.sources, couch_packages.fill_rpms, couch_packages.rpm_name, on_demand=True
+    ),
+    PackageSet("cloudant", cloudant_packages.sources, cloudant_packages.fill, cloudant_packages.file_name),
+    PackageSet(
         "cloudant-rpm",
         cloudant_packages.sources,
         partial(cloudant_packages.fill, system="el8"),
         partial(cloudant_packages.file_name, system="el8"),
-        is_rare=True,
+        on_demand=True,
     ),
-    Shelf("haproxy", haproxy_packages.sources, haproxy_packages.fill, haproxy_packages.file_name),
-    Shelf("haproxy-rpm", haproxy_packages.sources, haproxy_packages.fill_rpms, haproxy_packages.rpm_name, is_rare=True),
+    PackageSet("haproxy", haproxy_packages.sources, haproxy_packages.fill, haproxy_packages.file_name),
+    PackageSet(
+        "haproxy-rpm", haproxy_packages.sources, haproxy_packages.fill_rpms, haproxy_packages.rpm_name, on_demand=True
+    ),
 )
-FILE_NAMES = {shelf.product: shelf.file_name for shelf in SHELVES}
-PRODUCTS = tuple(shelf.product for shelf in SHELVES if not shelf.is_rare)
+FILE_NAMES = {package_set.product: package_set.file_name for package_set in PACKAGE_SETS}
+PRODUCTS = tuple(package_set.product for package_set in PACKAGE_SETS if not package_set.on_demand)
 
 
-def shelf(product: str, kind: str) -> str:
-    """The name of what holds a product's packages of a kind, deb or rpm."""
+def package_set(product: str, kind: str) -> str:
+    """Return the name of a product's deb or rpm package set."""
     return product if kind == "deb" else f"{product}-{kind}"
 
 
 def build(cache: Cache, products: Sequence[str] = PRODUCTS) -> Path:
-    """The folder with the packages of these products; made only where it is missing."""
+    """Return a directory with these products' packages, building it if needed."""
     final = folder(cache, products)
     if not final.exists():
         with staged(final) as packages:
-            for shelf in _shelves(products):
-                shutil.copytree(shelf.build(cache), packages, copy_function=os.link, dirs_exist_ok=True)
-            for package in _genuine(products):
+            for package_set in _package_sets(products):
+                shutil.copytree(package_set.build(cache), packages, copy_function=os.link, dirs_exist_ok=True)
+            for package in _vendor_packages(products):
                 _replace(packages / FILE_NAMES[package.product](package.version), package.file)
             write(packages / "SHA256SUMS", _checksums(packages))
     return final
 
 
 def find(cache: Cache, product: str, version: str, kind: str = "deb") -> Path:
-    """The package of a release, which is made where it is missing."""
-    name = shelf(product, kind)
+    """Return the package of a version, building it if needed."""
+    name = package_set(product, kind)
     return build(cache, [name]) / FILE_NAMES[name](version)
 
 
 def folder(cache: Cache, products: Sequence[str] = PRODUCTS) -> Path:
-    """Where the packages of these recipes lie, built or not."""
-    shelves = [shelf.name for shelf in _shelves(products)]
-    return cache.part("packages") / digest([Path(__file__)], *shelves, *map(str, _genuine(products)))
+    """Return the path of the package directory without building it."""
+    package_sets = [package_set.name for package_set in _package_sets(products)]
+    return cache.part("packages") / digest([Path(__file__)], *package_sets, *map(str, _vendor_packages(products)))
 
 
-def _shelves(products: Sequence[str]) -> list[Shelf]:
-    return [shelf for shelf in SHELVES if shelf.product in products]
+def _package_sets(products: Sequence[str]) -> list[PackageSet]:
+    return [package_set for package_set in PACKAGE_SETS if package_set.product in products]
 
 
-def _genuine(products: Sequence[str]) -> list[genuine.Genuine]:
+def _vendor_packages(products: Sequence[str]) -> list[genuine.VendorPackage]:
     return [package for package in genuine.packages() if package.product in products]
 
 
-def _replace(own: Path, genuine_file: Path) -> None:
-    """Lay a genuine package where the lab's own of that release is, which the shelf keeps."""
+def _replace(own: Path, vendor_file: Path) -> None:
+    """Replace the lab's package with the vendor's. Unlink it first, because it is a hard link into the package set."""
     own.unlink(missing_ok=True)
-    shutil.copyfile(genuine_file, own)
+    shutil.copyfile(vendor_file, own)
 
 
 def _checksums(packages: Path) -> str:

@@ -52,7 +52,7 @@ class Podman:
         return str(networks[NETWORK]["IPAddress"])
 
     def write(self, container: str, path: str, content: str, append: bool = False) -> None:
-        """Give a file in a container this content, keeping owner and mode of one that exists."""
+        """Write a file in a container, preserving the owner and mode of an existing one."""
         self.run("exec", "-i", container, "tee", *(["-a"] if append else []), path, stdin=content)
 
     def ensure_network(self) -> None:
@@ -60,8 +60,8 @@ class Podman:
             if self.run("network", "exists", NETWORK, check=False).returncode:
                 self.run("network", "create", "--disable-dns", "--label", f"{LABEL}=1", NETWORK)
 
-    def settle(self, image: str) -> None:
-        """Find out, once per boot, whether podman runs containers as it is or needs the lab's own settings."""
+    def detect_settings(self, image: str) -> None:
+        """Detect, once per boot, whether podman needs the lab's containers.conf."""
         if self._memory().get("boot") == _boot_id():
             return
         errors = []
@@ -72,7 +72,9 @@ class Podman:
                 self._remember(own)
                 return
             errors.append(done.stderr.strip())
-        raise LabError(f"podman cannot run a container here.\nAs it is: {errors[0]}\nWith {OWN_SETTINGS}: {errors[1]}")
+        raise LabError(
+            f"podman cannot run a container here.\nWith its own settings: {errors[0]}\nWith {OWN_SETTINGS}: {errors[1]}"
+        )
 
     def _environment(self) -> Mapping[str, str]:
         return _environment(bool(self._memory().get("own_settings")))
@@ -95,7 +97,7 @@ class Podman:
 
 
 def _environment(own: bool) -> Mapping[str, str]:
-    """The settings file to name: the lab's, or the one the caller has set, which sudo would drop."""
+    """Return CONTAINERS_CONF explicitly, the lab's or the caller's, because sudo would drop it."""
     chosen = str(OWN_SETTINGS) if own else os.environ.get("CONTAINERS_CONF")
     return {"CONTAINERS_CONF": chosen} if chosen else {}
 

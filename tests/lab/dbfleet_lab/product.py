@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a fleet is, and what the lab must know of a product to put it on the nodes of one."""
+"""Fleet specifications, and the interface that each product implements."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Result = TypeVar("Result")
 
 @dataclass(frozen=True)
 class FleetSpec:
-    """What is wanted: images with their numbers of nodes, and what all nodes have in common."""
+    """A requested fleet: node counts by image, and common settings."""
 
     name: str
     mix: tuple[tuple[str, int], ...]
@@ -50,13 +50,13 @@ class FleetSpec:
         return [image for image, number in self.mix for _each in range(number)]
 
     def cluster(self, index: int) -> str:
-        """The cluster of the node at this place; the last name serves the nodes that are left over."""
+        """Return the cluster of the node at this index. The last name repeats."""
         return self.clusters[min(index, len(self.clusters) - 1)] if self.clusters else ""
 
 
 @dataclass(frozen=True)
 class Fleet:
-    """A fleet whose nodes run, and where the lab keeps what belongs to it."""
+    """A running fleet and its directories."""
 
     spec: FleetSpec
     nodes: Sequence[Node]
@@ -76,56 +76,56 @@ class Fleet:
 
 
 class Product(ABC):
-    """One product: which nodes it needs, how they get it, and what the inventory says of them."""
+    """Defines a product's nodes, their provisioning and their inventory variables."""
 
     name: ClassVar[str]
     group: ClassVar[str]
     """Its group in the inventory."""
     prefix: ClassVar[str]
-    """What its nodes are called, before their number."""
+    """The prefix of its node names."""
 
     @abstractmethod
     def nodes(self, spec: FleetSpec) -> list[Node]:
-        """The nodes that such a fleet has of this product, in order."""
+        """Return this product's nodes for a fleet, in order."""
 
     @abstractmethod
     def provision(self, fleet: Fleet) -> None:
         """Install, configure and start the product on its nodes, and print one line for each."""
 
     def host_variables(self, _fleet: Fleet, node: Node) -> dict[str, Any]:
-        """What the inventory says of one node."""
+        """Return a node's host variables."""
         return {"fleet_cluster": node.cluster} if node.cluster else {}
 
     @abstractmethod
     def variables(self, fleet: Fleet) -> dict[str, Any]:
-        """What the inventory says of all nodes of this product."""
+        """Return the product's group variables."""
 
 
 class Database(Product):
-    """A product that holds data, after which a fleet is named."""
+    """A database, the main product of a fleet."""
 
     versions: ClassVar[tuple[str, ...]]
     default: ClassVar[str]
-    """The version that is installed unless another is asked for."""
+    """The default version."""
 
     def check(self, spec: FleetSpec) -> None:
-        """Refuse what there cannot be."""
+        """Reject an unsupported specification."""
         there = sorted({*self.versions, *genuine.versions(self.name), BARE})
         if spec.version not in there:
-            raise LabError(f"there is no {self.name} {spec.version}, only {', '.join(there)}")
+            raise LabError(f"unknown {self.name} version {spec.version}; available: {', '.join(there)}")
         if (spec.data == PRODUCTION or spec.indexes) and (self.name != "influxdb" or not spec.version.startswith("1.")):
             raise LabError(f"--data {PRODUCTION} and --index need the product influxdb in a 1.x version")
 
     def products(self, _spec: FleetSpec) -> list[Product]:
-        """What such a fleet consists of, in the order in which it is set up."""
+        """Return the fleet's products in provisioning order."""
         return [self]
 
     @abstractmethod
     def load(self, node: Node, cache: Cache) -> str:
-        """Write the fixture data through one node; harmless where it is there. Returns how much it is."""
+        """Load the fixture data through one node, idempotently, and return its size."""
 
 
-def side_by_side(work: Callable[[Work], Result], things: Iterable[Work]) -> list[Result]:
-    """Do the same to all things at once; the first error is raised when all have ended."""
+def in_parallel(work: Callable[[Work], Result], things: Iterable[Work]) -> list[Result]:
+    """Apply a function to all items in parallel. Raise the first error after all have finished."""
     with ThreadPoolExecutor(max_workers=16) as pool:
         return list(pool.map(work, things))

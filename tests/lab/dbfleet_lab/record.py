@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts the recorder where the collection's clients run: beside the Python packages of the unit tests."""
+"""Starts the recorder in the unit tests' environment, which can run the collection's clients."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ CHECKOUT = LAB_DIR.parents[1]
 
 
 def record(packages: Sequence[Path]) -> None:
-    """Keep what the genuine servers in these packages answer to the collection."""
+    """Record the responses of the real servers in these packages."""
     _run("record", packages)
 
 
 def compare(packages: Sequence[Path]) -> None:
-    """Ask the stand-ins in these packages the same; another answer is an error."""
+    """Compare the simulators in these packages with the recordings, and fail on a difference."""
     _run("compare", packages)
 
 
@@ -37,4 +37,4 @@ def _run(what: str, packages: Sequence[Path]) -> None:
         environment = {**os.environ, "PYTHONPATH": f"{collections}:{LAB_DIR}"}
         command = [f"{tools}/python", "-B", "-m", "dbfleet_lab.recorder", what, *map(str, packages)]
         if subprocess.run(command, env=environment, check=False).returncode:
-            raise LabError(f"could not {what} all answers; see above")
+            raise LabError(f"could not {what} all responses; see above")

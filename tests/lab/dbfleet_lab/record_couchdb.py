@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a genuine cluster of CouchDB answers."""
+"""Records the responses of a real CouchDB cluster."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ admin = secret
 
 
 def record(package: Path, folder: Path, release: str) -> None:
-    """Three nodes that are one cluster, each on an address of loopback with an epmd that nobody else sees."""
+    """Record a three-node cluster on loopback with a private epmd."""
     hosts = [name.partition("@")[2] for name in session.NODES]
     port, epmd = ports(2)
     environment = {"ERL_EPMD_PORT": str(epmd), "ERL_EPMD_ADDRESS": ",".join(hosts), "HOME": str(folder)}
@@ -52,7 +52,7 @@ def record(package: Path, folder: Path, release: str) -> None:
         nodes = [Couch(host, session.ADMIN, port) for host in hosts]
         for name in session.NODES[1:]:
             nodes[0].put("_node", "_local", "_nodes", name)
-        wait_until("all are one cluster", lambda: all(len(node.members()[0]) == len(hosts) for node in nodes))
+        wait_until("all nodes are connected", lambda: all(len(node.members()[0]) == len(hosts) for node in nodes))
         session.fill(lambda path, body: change(port, "PUT", path, session.ADMIN, json.dumps(body or {}), hosts[0]))
         recording, normal = Recording(), session.Normal()
         places = [

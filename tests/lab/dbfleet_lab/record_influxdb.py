@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What InfluxDB from 0.10 on answers: recorded from genuine servers, compared with stand-ins."""
+"""Records the responses of real InfluxDB 0.10 and later, and compares simulators with them."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ enabled = false
 
 @contextmanager
 def _serving(program: Path, folder: Path) -> Iterator[int]:
-    """A server from 0.10 on, with the data of the session unless there is a folder of recorded data; its port."""
+    """Run a server with recorded data or the session's data, and yield its port."""
     found = ports(3)
     port = found[-1]
     is_empty = not any(folder.iterdir())
@@ -60,7 +60,7 @@ def _serving(program: Path, folder: Path) -> Iterator[int]:
     configuration.write_text(CONFIGURATION.format(*found, folder=folder), encoding="ascii")
 
     def query(statement: str) -> None:
-        # 0.10 and 0.11 take statements by GET only, later releases by both
+        # 0.10 and 0.11 take statements by GET only, later versions by both
         change(port, "GET", "/query?" + urlencode({"q": statement}), session.ADMIN)
 
     def write(database: str, policy: str | None, lines: str) -> None:
@@ -74,7 +74,7 @@ def _serving(program: Path, folder: Path) -> Iterator[int]:
 
 
 def record(program: Path, folder: Path, release: str) -> None:
-    """Record what a server from 0.10 on answers, and what the programs beside it say."""
+    """Record a server's responses and the output of its tools."""
     with _serving(program, folder) as port:
         relay = Relay(HOST, port)
         with Serving(relay) as serving:
@@ -84,7 +84,7 @@ def record(program: Path, folder: Path, release: str) -> None:
 
 
 def record_metastore(program: Path, folder: Path) -> None:
-    """Record what 0.11.1 says of the metadata of which the fixtures have its backup and its folders."""
+    """Record the responses of 0.11.1 for the metastore fixtures."""
     run(["tar", "-xzf", str(FIXTURES / "metastore/folders-0.11.1.tar.gz"), "-C", str(folder)])
     username, password = RECORDED_ADMIN
     with _serving(program, folder) as port:
@@ -95,7 +95,7 @@ def record_metastore(program: Path, folder: Path) -> None:
 
 
 def compare(program: Path, folder: Path, release: str) -> list[str]:
-    """Ask a stand-in what was asked of the genuine server; returns where it answers otherwise."""
+    """Replay the recorded requests against a simulator and return the differences."""
     passwords = dict((session.ADMIN, session.READER, session.STRANGER))
     differing = []
     recording = Recording.read(path_of("influxdb", release))
@@ -107,7 +107,7 @@ def compare(program: Path, folder: Path, release: str) -> list[str]:
             if told != (wanted := (exchange["status"], text_of(exchange))):
                 asked = f"{exchange['ask']} {exchange.get('query', {}).get('q', '')}"
                 differing.append(f"{asked}\n  genuine:  {wanted}\n  stand-in: {told}")
-        # Of later releases the programs are the engine's, with the words of its own.
+        # Later versions use the engine's own binaries, whose output differs.
         programs = _run_programs(program, folder) if is_old(release) else ()
         for known, found in zip(recording.programs, programs, strict=False):
             if known["run"] != "influxd version" and known != found:
@@ -116,7 +116,7 @@ def compare(program: Path, folder: Path, release: str) -> list[str]:
 
 
 def _run_programs(program: Path, folder: Path) -> Iterator[dict[str, Any]]:
-    """Run what the modules run, beside the server in a folder; paths, addresses and times are taken out."""
+    """Run the commands that the modules use, and strip paths, addresses and times from the output."""
     settings = (folder / "influxdb.conf").read_text(encoding="ascii")
     [host] = re.findall('^bind-address = "(.+)"', settings, re.MULTILINE)[:1]
     place = folder / "programs"

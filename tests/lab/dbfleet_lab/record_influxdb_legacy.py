@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What InfluxDB before 0.9 answers, on the way from one release to the next."""
+"""Records the responses of InfluxDB before 0.9 across successive upgrades."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from dbfleet_lab.shell import LabError, wait_until
 
 
 def record(programs: Mapping[str, Path], folder: Path) -> None:
-    """0.7.3 with the data of the session, and each later release on the folder that the former one left."""
+    """Record 0.7.3 with the session's data, then each later version on the same data directory."""
     if missing := ", ".join(set(session.SESSIONS) - set(programs)):
-        raise LabError(f"InfluxDB before 0.9 is recorded on its way, and the package of {missing} is not given")
+        raise LabError(f"InfluxDB before 0.9 is recorded as a chain of upgrades; add the package of {missing}")
     found = ports(3)
     packaged = next(programs["0.7.3"].rglob("versions/*/config.toml")).read_text(encoding="utf-8")
     configuration = folder / "config.toml"
@@ -46,7 +46,7 @@ def record(programs: Mapping[str, Path], folder: Path) -> None:
 
 
 def _configuration(packaged: str, folder: Path, found: list[int]) -> str:
-    """The packaged one of 0.7.3, on loopback and below a folder."""
+    """Adapt the packaged 0.7.3 configuration to loopback and a directory."""
     text = packaged.replace("/opt/influxdb/shared", str(folder)).replace("0.0.0.0", HOST)
     for former, port in zip((8086, 8090, 8099), found, strict=True):
         text = re.sub(rf"(?m)^(\w*port *= *){former}", rf"\g<1>{port}", text)

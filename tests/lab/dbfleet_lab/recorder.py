@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Has the collection's own clients ask genuine servers, and keeps what they are told in tests/fixtures/answers.
+"""Runs the collection's clients against real servers and saves the responses in tests/fixtures/answers.
 
-A server runs from its unpacked package, on loopback, with a configuration and a folder of its own.
+Each server runs on loopback from its unpacked package, with its own configuration and directory.
 """
 
 from __future__ import annotations
@@ -13,34 +13,34 @@ import tempfile
 from pathlib import Path
 
 from dbfleet_lab import genuine, record_couchdb, record_influxdb, record_influxdb_legacy
-from dbfleet_lab.proof import prove
+from dbfleet_lab.check_helpers import expect
 from dbfleet_lab.shell import run
 
 Programs = dict[str, dict[str, Path]]
-"""Unpacked packages by product and release."""
+"""Unpacked packages by product and version."""
 
 
 def record(programs: Programs, scratch: Path) -> None:
-    """Record each release; those before 0.9 together."""
+    """Record each version; those before 0.9 together."""
     if old := programs.get("influxdb_legacy"):
-        record_influxdb_legacy.record(old, folder_in(scratch))
+        record_influxdb_legacy.record(old, empty_directory(scratch))
     for release, place in programs.get("influxdb", {}).items():
-        record_influxdb.record(place / "usr/bin/influxd", folder_in(scratch), release)
+        record_influxdb.record(place / "usr/bin/influxd", empty_directory(scratch), release)
         if release == "0.11.1":
-            record_influxdb.record_metastore(place / "usr/bin/influxd", folder_in(scratch))
+            record_influxdb.record_metastore(place / "usr/bin/influxd", empty_directory(scratch))
     for release, place in programs.get("couchdb", {}).items():
-        record_couchdb.record(place, folder_in(scratch), release)
+        record_couchdb.record(place, empty_directory(scratch), release)
 
 
 def compare(programs: Programs, scratch: Path) -> None:
-    """Say where a stand-in from 0.10 on answers otherwise than the genuine server of its release."""
+    """Report where a simulator of 0.10 or later differs from the recording of its version."""
     for release, place in programs["influxdb"].items():
-        differing = record_influxdb.compare(place / "usr/bin/influxd", folder_in(scratch), release)
-        prove(f"influxd {release} answers as recorded", not differing, "\n".join(differing))
+        differing = record_influxdb.compare(place / "usr/bin/influxd", empty_directory(scratch), release)
+        expect(f"influxd {release} matches the recording", not differing, "\n".join(differing))
 
 
-def folder_in(scratch: Path) -> Path:
-    """An empty folder."""
+def empty_directory(scratch: Path) -> Path:
+    """An empty directory."""
     return Path(tempfile.mkdtemp(dir=scratch))
 
 
@@ -49,7 +49,7 @@ def main(what: str, *packages: str) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         programs: Programs = {}
         for package in genuine.choose({Path(file): genuine.fields(Path(file)) for file in packages}):
-            place = folder_in(Path(scratch))
+            place = empty_directory(Path(scratch))
             run(["dpkg-deb", "--extract", str(package.file), str(place)])
             programs.setdefault(package.product, {})[package.version] = place
         {"record": record, "compare": compare}[what](programs, Path(scratch))

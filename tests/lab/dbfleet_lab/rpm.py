@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An .rpm file of the same content as a .deb, made by rpmbuild as the vendors' tool makes theirs."""
+"""Builds an .rpm with the content of a .deb, structured like the vendors' packages."""
 
 from __future__ import annotations
 
@@ -37,9 +37,9 @@ Requires: coreutils, shadow-utils
 
 @dataclass(frozen=True)
 class Rpm:
-    """The package beside another: below the packages folder, with scripts by rpm's names of them.
+    """The rpm counterpart of a deb package, with scriptlets by their rpm names.
 
-    Each script is a file of its own, or by its name alone one of the other package.
+    Each scriptlet is a file, or the name of one of the deb's scripts.
     """
 
     file: Path

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The package server: a container that offers the packages folder over HTTP, as a vendor's download site does."""
+"""The package server: a container that offers the packages directory over HTTP, as a vendor's download site does."""
 
 from __future__ import annotations
 
@@ -19,15 +19,14 @@ PORT = 8000
 
 
 def serve(cache: Cache, podman: Podman) -> str:
-    """Start the server unless it runs with today's packages already; returns its base URL.
+    """Start the server unless it already serves the current packages, and return its base URL.
 
-    What podman calls running need not be: it keeps that state for ever when the container and its monitor are killed
-    together, so only an answer counts.
+    podman keeps reporting a container as running if it was killed together with its monitor, so the port is checked.
     """
     folder = packages.folder(cache)
     with cache.lock("server"):
         running = [found for found in podman.containers(packages=folder.name) if found["State"] == "running"]
-        if not (running and _answers(podman.address(NAME), limit=2)):
+        if not (running and _responds(podman.address(NAME), limit=2)):
             podman.remove([NAME])
             podman.ensure_network()
             podman.run(
@@ -36,13 +35,13 @@ def serve(cache: Cache, podman: Podman) -> str:
                 *["python3", "-m", "http.server", str(PORT), "--directory", "/srv/packages"],
             )
         address = podman.address(NAME)
-        if not _answers(address, limit=30):
-            raise LabError(f"the package server does not answer at {address}:{PORT} after 30 s")
+        if not _responds(address, limit=30):
+            raise LabError(f"the package server does not respond at {address}:{PORT} after 30 s")
     return f"http://{address}:{PORT}"
 
 
-def _answers(address: str, limit: float) -> bool:
-    """Whether the server takes a connection within this many seconds."""
+def _responds(address: str, limit: float) -> bool:
+    """Return whether the server accepts a connection within the timeout."""
     deadline = time.monotonic() + limit
     while time.monotonic() < deadline:
         try:

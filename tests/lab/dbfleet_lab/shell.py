@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Running programs: argument lists only, and errors that say what was run and what it answered."""
+"""Runs commands without a shell. Errors include the command and its output."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 
 PATIENCE = 900.0
-"""Seconds after which something hangs. A slow machine is no error."""
+"""Timeout in seconds, long enough to catch only hangs."""
 
 
 class LabError(Exception):
-    """Anything the lab cannot do; the message says what was found and what to do."""
+    """A lab operation failed. The message says why and what to do."""
 
 
 class CommandFailed(LabError):
-    """A program ended with an exit code that is not 0."""
+    """A command exited with a non-zero code."""
 
     def __init__(self, argv: Sequence[str], returncode: int, output: str) -> None:
         tail = "\n".join(output.strip().splitlines()[-15:])
@@ -38,7 +38,7 @@ def run(
     cwd: str | None = None,
     timeout: float | None = PATIENCE,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a program to its end and return what it printed; `env` is added to the lab's own environment."""
+    """Run a command and return its output. `env` extends the current environment."""
     try:
         done = subprocess.run(
             list(argv),
@@ -54,21 +54,21 @@ def run(
     except FileNotFoundError as error:
         raise LabError(f"{argv[0]} is not installed; run: lab setup") from error
     except subprocess.TimeoutExpired as error:
-        raise LabError(f"no answer within {timeout:.0f} s from: {shlex.join(argv)}") from error
+        raise LabError(f"timed out after {timeout:.0f} s: {shlex.join(argv)}") from error
     if check and done.returncode:
         raise CommandFailed(argv, done.returncode, done.stderr + done.stdout)
     return done
 
 
 def as_root(argv: Sequence[str], env: Mapping[str, str] | None = None) -> list[str]:
-    """The same command with root's rights; `env` is carried through sudo, which drops the caller's."""
+    """Wrap a command to run as root, passing `env` through sudo."""
     assigned = ["env", *(f"{name}={value}" for name, value in env.items())] if env else []
     sudo = [] if os.geteuid() == 0 else ["sudo"]
     return [*sudo, *assigned, *argv]
 
 
 def wait_until(what: str, reached: Callable[[], bool], limit: float = PATIENCE) -> None:
-    """Wait until something holds; a server that cannot be asked is asked again."""
+    """Wait for a condition, retrying while the server is unreachable."""
     deadline = time.monotonic() + limit
     last = ""
     while time.monotonic() < deadline:
@@ -79,4 +79,4 @@ def wait_until(what: str, reached: Callable[[], bool], limit: float = PATIENCE) 
         except (OSError, http.client.HTTPException, LabError) as error:
             last = f": {error}"
         time.sleep(0.2)
-    raise LabError(f"not so after {limit:.0f} s: {what}{last}")
+    raise LabError(f"timed out after {limit:.0f} s waiting until{what}{last}")

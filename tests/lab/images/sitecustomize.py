@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep the byte code of what Python imports out of ZIP archives.
+"""Cache the bytecode of modules imported from ZIP archives.
 
-Ansible sends each module as an archive of sources, which a node compiles again for every task: a third of its work for most.
+Ansible sends each module as a source archive. Compiling it is a third of a node's work for most tasks.
 """
 
 import contextlib
@@ -12,13 +12,13 @@ import os
 import zipimport
 from importlib.util import source_hash
 
-FOLDER = "/var/cache/dbfleet-lab"
+CACHE = "/var/cache/dbfleet-lab"
 compile_source = zipimport._compile_source
 
 
-def kept(pathname, source):
-    """Return the code of a source, compiled once for all nodes. It names the archive that was the first to hold it."""
-    file = os.path.join(FOLDER, source_hash(source).hex())
+def compile_cached(pathname, source):
+    """Return a source's code, compiled once for all nodes. Its file name refers to the first archive that contained it."""
+    file = os.path.join(CACHE, source_hash(source).hex())
     with contextlib.suppress(FileNotFoundError), open(file, "rb") as stream:
         return marshal.load(stream)
     code = compile_source(pathname, source)
@@ -30,4 +30,4 @@ def kept(pathname, source):
     return code
 
 
-zipimport._compile_source = kept
+zipimport._compile_source = compile_cached

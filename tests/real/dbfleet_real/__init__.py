@@ -1,3 +1,3 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Upgrades with the vendors' own packages, there and back, looked at from outside."""
+"""Upgrades and rollbacks with the vendors' packages, verified independently of the collection."""

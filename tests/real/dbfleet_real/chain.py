@@ -22,7 +22,7 @@ from dbfleet_lab.fleet import Fleets
 from dbfleet_lab.influx import Influx
 from dbfleet_lab.node import PRODUCTION, Node
 from dbfleet_lab.podman import Podman
-from dbfleet_lab.product import side_by_side
+from dbfleet_lab.product import in_parallel
 from dbfleet_lab.production_clients import KINDS, Clients
 from dbfleet_lab.production_model import Model
 from dbfleet_lab.shell import LabError
@@ -96,7 +96,7 @@ class Chain:
         self.installation = installation
         self.packages = chain_packages(genuine.packages(), versions)
         self.name = f"chain-{common.WORK.name}"
-        self.directory = common.empty_folder("chain")
+        self.directory = common.empty_directory("chain")
         self.inventory = self.directory / "inventory.yml"
         self.podman = Podman(Cache.of_user())
         self.servers: list[Server] = []
@@ -143,7 +143,7 @@ class Chain:
         self._check(version)
 
     def _check(self, version: str) -> None:
-        side_by_side(partial(Server.check, version=version), self.servers)
+        in_parallel(partial(Server.check, version=version), self.servers)
         print(f"  All nodes run {version} and match the model, before and after a restart.", flush=True)
 
     def _finish(self) -> None:

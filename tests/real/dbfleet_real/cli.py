@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Choose upgrades among the packages that are there, rehearse one after the other, and print a table."""
+"""Selects upgrades from the available packages, runs them and prints a table."""
 
 from __future__ import annotations
 
@@ -22,31 +22,31 @@ from dbfleet_real.matrix import Upgrade, chosen, neighbours, possible
 from dbfleet_real.rehearsal import Rehearsal
 from dbfleet_real.servers import SERVERS
 
-NARROWING = {"PATHS", "FROM", "TO"}
-"""Who sets one of these wants to see certain upgrades, and nothing else."""
-COLUMNS = ("path", "from", "to", "on", "upgrade", "again", "back", "away")
+SELECTORS = {"PATHS", "FROM", "TO"}
+"""If any of these variables is set, only the selected upgrades run."""
+COLUMNS = ("path", "from", "to", "on", "upgrade", "again", "rollback", "downtime")
 
 
 def rehearse_all(there: user.Installation) -> bool:
-    """Rehearse what is asked for, and say whether all of it passed."""
+    """Run the selected upgrades and return whether all passed."""
     if versions := common.chosen("CHAIN", []):
         return common.attempt(f"{' -> '.join(versions)} and back", lambda: run_chain(there, versions))
-    folder, podman = common.empty_folder("real"), Podman(Cache.of_user())
+    folder, podman = common.empty_directory("real"), Podman(Cache.of_user())
     tried: list[Fleet] = []
-    for (product, target), upgrades in by_target(asked_for()).items():
+    for (product, target), upgrades in by_target(selected_upgrades()).items():
         print(f"\n{product} {target}", flush=True)
         place = folder / f"{product}-{target}"
         place.mkdir()
         fleets = [Fleet(podman, upgrade, place) for upgrade in upgrades]
         Rehearsal(there, SERVERS[product], fleets, place).run()
         tried += fleets
-    faults = bool(NARROWING & os.environ.keys()) or common.attempt("one fault of each kind", sample)
-    print(f"\n{table(tried)}\n\nWhat the runs printed, their reports, and the nodes' logs: {folder}", flush=True)
+    faults = bool(SELECTORS & os.environ.keys()) or common.attempt("one fault of each kind", sample)
+    print(f"\n{table(tried)}\n\nPlaybook output, reports and node logs: {folder}", flush=True)
     return faults and all(fleet.passed for fleet in tried)
 
 
 def by_target(upgrades: Sequence[Upgrade]) -> dict[tuple[str, str], list[Upgrade]]:
-    """Return the upgrades by the product, and the release they lead to."""
+    """Group the upgrades by product and target version."""
     found: dict[tuple[str, str], list[Upgrade]] = {}
     for upgrade in upgrades:
         found.setdefault((upgrade.target.product, upgrade.target.version), []).append(upgrade)
@@ -54,29 +54,29 @@ def by_target(upgrades: Sequence[Upgrade]) -> dict[tuple[str, str], list[Upgrade
 
 
 def sample() -> None:
-    """Have upgrades go wrong, on the same packages."""
+    """Run the fault sample with the same packages."""
     common.run(common.REPOSITORY / "tests" / "faults" / "run", "-m", "sample")
 
 
-def asked_for() -> list[Upgrade]:
-    """Return the upgrades that the environment asks for: to the next release, unless releases are named or ALL is set."""
+def selected_upgrades() -> list[Upgrade]:
+    """Return the selected upgrades: each version to the next, unless versions are given or ALL is set."""
     try:
         packages = genuine.packages()
     except LabError as error:
         raise ToolError(str(error)) from error
     if not packages:
-        raise ToolError(f"no packages: name the folder where they are, as in {genuine.VARIABLE}=/srv/packages")
+        raise ToolError(f"no packages: set their directory, for example {genuine.VARIABLE}=/srv/packages")
     there = list(possible(packages))
     releases = [package.version for package in packages]
     starts, targets = common.chosen("FROM", releases), common.chosen("TO", releases)
     found = chosen(there, common.chosen("PATHS", [one.path for one in there]), starts, targets)
     if not found:
-        raise ToolError(f"no path of the collection leads from {', '.join(starts)} to {', '.join(targets)}")
+        raise ToolError(f"no upgrade path from {', '.join(starts)} to {', '.join(targets)}")
     return found if {"ALL", "FROM", "TO"} & os.environ.keys() else neighbours(found)
 
 
 def table(fleets: Sequence[Fleet]) -> str:
-    """Return a line for each upgrade, and below them why some did not pass."""
+    """Return one line per upgrade, followed by the reasons for failures."""
     rows = [COLUMNS, *(row(fleet) for fleet in fleets)]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     lines = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows]
@@ -92,5 +92,5 @@ def table(fleets: Sequence[Fleet]) -> str:
 def row(fleet: Fleet) -> tuple[str, ...]:
     upgrade, steps = fleet.upgrade, fleet.steps
     words = [{PASSED: PASSED, "": "-"}.get(steps.get(step, ""), "FAILED") for step in COLUMNS[4:7]]
-    away = " ".join(f"{seconds:.1f} s" for seconds in fleet.outages[:1]) or "-"
-    return (upgrade.path, upgrade.start.version, upgrade.target.version, str(upgrade.setting), *words, away)
+    downtime = " ".join(f"{seconds:.1f} s" for seconds in fleet.outages[:1]) or "-"
+    return (upgrade.path, upgrade.start.version, upgrade.target.version, str(upgrade.setting), *words, downtime)

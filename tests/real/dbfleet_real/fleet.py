@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes on which one upgrade is tried, looked at from outside: without any code of the collection."""
+"""The nodes of one upgrade, inspected without the collection's code."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from dbfleet_lab.fleet import Fleets
 from dbfleet_lab.node import Node
 from dbfleet_lab.podman import Podman
 from dbfleet_lab.shell import LabError, wait_until
-from dbfleet_real.comparison import lacking
+from dbfleet_real.comparison import losses
 from dbfleet_real.matrix import Upgrade
-from dbfleet_real.servers import PAUSE, SERVERS, Complaints, Server, door
+from dbfleet_real.servers import PAUSE, SERVERS, Problems, Server, entry_node
 
 LAB = common.REPOSITORY / "tests" / "lab" / "lab"
 PASSED = "passed"
 RESTARTS = 2
-"""A release may come up on what another one left, and lose it at its next start (observed: 1.8.10 and back to 1.3.9)."""
+"""A version can start on another's data and lose it at the next restart (observed after a rollback from 1.8.10 to 1.3.9)."""
 LOGS = """\
 journalctl --no-pager -n 300; tail -n 300 /var/log/influxdb/influxd.log /opt/influxdb/shared/log.txt
 cat /var/lib/dbfleet/journal.jsonl /var/lib/dbfleet/swap.json /var/lib/dbfleet/swap.log"""
@@ -36,22 +36,22 @@ cat /var/lib/dbfleet/journal.jsonl /var/lib/dbfleet/swap.json /var/lib/dbfleet/s
 
 @dataclass
 class Fleet:
-    """Nodes that hold data, and how their upgrade went so far."""
+    """Nodes with data, and the progress of their upgrade."""
 
     podman: Podman
     upgrade: Upgrade
     folder: Path
-    """For what the nodes have to say."""
+    """Where the nodes' logs are saved."""
     steps: dict[str, str] = field(default_factory=dict)
-    """Of each step that it passed, or why not."""
+    """The result of each step."""
     outages: list[float] = field(default_factory=list)
-    """Seconds without an answer for clients, on the way there and on the way back."""
-    clients: list[Complaints] = field(default_factory=list)
-    """What those who wrote so far have to say."""
+    """Downtime in seconds during the upgrade and the rollback."""
+    clients: list[Problems] = field(default_factory=list)
+    """The checks of all writers so far."""
 
     @property
     def name(self) -> str:
-        """Its name in the lab, which checkouts share."""
+        """The fleet's name in the lab, which all checkouts share."""
         return f"real-{common.WORK.name}-{self.upgrade.label}"
 
     @property
@@ -64,7 +64,7 @@ class Fleet:
 
     @property
     def names(self) -> set[str]:
-        """Of the nodes of its cluster, as reports call them."""
+        """The node names used in reports."""
         return {node.name for node in self.servers}
 
     @property
@@ -80,7 +80,7 @@ class Fleet:
         return [node for node in self.nodes if node.product == self.upgrade.start.product]
 
     def attempt(self, step: str, work: Callable[[], None]) -> None:
-        """Do a step, and note how it went; one that failed already stays so."""
+        """Run a step and record its result, without overwriting an earlier failure."""
         if self.steps.get(step, PASSED) != PASSED:
             return
         try:
@@ -90,22 +90,23 @@ class Fleet:
             self.steps[step] = str(error)
 
     def up(self) -> None:
-        """Start the nodes, and look at what they hold.
+        """Start the nodes and record their data.
 
-        Yours were started since their data was written, too. After that, InfluxDB before 0.13 misreads the names of measurements with
-        a comma or a blank (influxdata/influxdb#6496): it is to show them so again after the way back, and later releases as they are.
+        Like production servers, they are restarted after loading. InfluxDB before 0.13 then misreads measurement names
+        with a comma or space (influxdata/influxdb#6496). It must show the same names after a rollback, and later
+        versions the correct ones.
         """
         release, setting = self.upgrade.start, self.upgrade.setting
         options = ["--product", release.product, "--version", release.version, "--data", setting.data]
         options += ["--nodes", str(setting.nodes), "--prefix", f"v{self.upgrade.label}-"]
         options += ["--balancers", "1"] if setting.nodes > 1 else []
         common.output(LAB, "up", self.name, *options, "--inventory", self.inventory)
-        self.before = {self.upgrade.target.version: self.held()}
+        self.before = {self.upgrade.target.version: self.read_all_data()}
         self.restart(release.version)
-        self.before[release.version] = self.held()
+        self.before[release.version] = self.read_all_data()
 
     def down(self) -> None:
-        """Keep what the nodes have to say where something failed, and remove them."""
+        """Remove the nodes, saving their logs after a failure."""
         if not self.passed:
             for node in self.nodes:
                 found = self.podman.run("exec", node.container, "sh", "-c", f"({LOGS}) 2>&1", check=False)
@@ -113,25 +114,25 @@ class Fleet:
         common.output(LAB, "down", self.name)
 
     @contextmanager
-    def in_use(self) -> Iterator[None]:
-        """Have somebody write to the nodes, and somebody look whether they answer, until the block is left."""
+    def with_clients(self) -> Iterator[None]:
+        """Run writers and availability probes for the duration of the block."""
         path, status = self.product.ping
         with (
-            Prober(door(self.nodes).address, self.product.port, path, status, interval=PAUSE) as prober,
+            Prober(entry_node(self.nodes).address, self.product.port, path, status, interval=PAUSE) as prober,
             self.product.client(self.nodes) as complaints,
         ):
             yield
         self.clients.append(complaints)
         self.outages.append(prober.downtime)
 
-    def prove(self, version: str) -> None:
-        """Look at every server, and again after each restart: it holds what it held, and what clients wrote meanwhile."""
+    def verify(self, version: str) -> None:
+        """Verify that every server has its original data and the clients' writes, now and after each restart."""
         self.wait(version)
         for restarts in range(RESTARTS + 1):
             if restarts:
                 self.restart(version)
             for node in self.servers:
-                if lost := list(lacking(self.before[version][node.name], self.holdings(node))):
+                if lost := list(losses(self.before[version][node.name], self.holdings(node))):
                     found = f"{len(lost)} things: {'; '.join(lost[:3])}"
                     raise ToolError(f"after {restarts} restarts, {node.name} lacks {found}")
         if complaints := [one for client in self.clients for one in client()]:
@@ -149,21 +150,21 @@ class Fleet:
     def serves(self, node: Node, version: str) -> bool:
         return self.product.version(node.address) == version
 
-    def held(self) -> dict[str, Any]:
-        """Return what each server holds."""
+    def read_all_data(self) -> dict[str, Any]:
+        """Return each server's data."""
         return {node.name: self.holdings(node) for node in self.servers}
 
     def holdings(self, node: Node) -> dict[str, Any]:
-        """Return what a server holds."""
+        """Return a server's data."""
         program = common.REPOSITORY / "molecule" / self.product.holdings
         members = [str(len(self.servers))] if self.upgrade.start.product == "couchdb" else []
         found: dict[str, Any] = json.loads(common.output(sys.executable, "-B", program, node.address, *members))
         return found
 
-    def see_untouched(self, processes: Sequence[str]) -> None:
+    def assert_untouched(self, processes: Sequence[str]) -> None:
         if self.processes() != processes:
-            raise ToolError("a server was restarted though nothing was to be done")
+            raise ToolError("the second run restarted a server")
 
     def processes(self) -> list[str]:
-        """Return of each node the first process of the server's user."""
+        """Return the first process of the service user on each node."""
         return [node.run(self.podman, "pgrep", "-o", "-u", self.product.service) for node in self.servers]

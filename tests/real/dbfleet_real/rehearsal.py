@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All upgrades to one release, run as the user of a mixed fleet runs them: there, again, and back."""
+"""Runs all upgrades to one version as a mixed fleet: upgrade, second run and rollback."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from typing import Any
 import user
 
 from dbfleet_lab import genuine
-from dbfleet_lab.genuine import Genuine
-from dbfleet_lab.product import side_by_side
+from dbfleet_lab.genuine import VendorPackage
+from dbfleet_lab.product import in_parallel
 from dbfleet_real.fleet import PASSED, Fleet
 from dbfleet_real.servers import Server
 
-PATIENCE = 3600
-"""Seconds after which a playbook is taken for dead."""
+TIMEOUT = 3600
+"""Timeout of a playbook in seconds."""
 
 
 @dataclass
 class Rehearsal:
-    """Fleets of one product and of several releases, which go to the same release in one run of a playbook."""
+    """Fleets of one product and several versions, upgraded to the same version in one playbook run."""
 
     there: user.Installation
     server: Server
@@ -39,71 +39,76 @@ class Rehearsal:
     runs: int = 0
 
     def run(self) -> None:
-        """Do everything, and leave no fleet."""
-        steps = {"start": self.start, "upgrade": self.go_there, "again": self.go_nowhere, "back": self.go_back}
+        """Run all steps and remove the fleets."""
+        steps = {
+            "start": self.start,
+            "upgrade": self.run_upgrade,
+            "again": self.run_again,
+            "rollback": self.run_rollback,
+        }
         for step, work in steps.items():
             started = time.monotonic()
             work()
             print(f"  {step}, {time.monotonic() - started:.0f} s", flush=True)
             for fleet in self.fleets:
                 print(f"    {fleet.upgrade}: {fleet.steps.get(step, 'not tried')}", flush=True)
-        side_by_side(Fleet.down, self.fleets)
+        in_parallel(Fleet.down, self.fleets)
 
     def start(self) -> None:
-        side_by_side(lambda fleet: fleet.attempt("start", fleet.up), self.fleets)
+        in_parallel(lambda fleet: fleet.attempt("start", fleet.up), self.fleets)
 
-    def go_there(self) -> None:
+    def run_upgrade(self) -> None:
         fleets = self.after("start")
-        with in_use(fleets):
+        with with_clients(fleets):
             self.play("upgrade", self.server.playbook, fleets, "done")
-        prove("upgrade", fleets, lambda fleet: fleet.upgrade.target.version)
+        verify("upgrade", fleets, lambda fleet: fleet.upgrade.target.version)
 
-    def go_nowhere(self) -> None:
-        """Run the same command again: it has to find that nothing is to be done, and leave the servers alone."""
+    def run_again(self) -> None:
+        """Repeat the upgrade, which must change nothing and restart no server."""
         fleets = self.after("upgrade")
         processes = [fleet.processes() for fleet in fleets]
         self.play("again", self.server.playbook, fleets, "nothing")
         for fleet, before in zip(fleets, processes, strict=True):
-            fleet.attempt("again", partial(fleet.see_untouched, before))
+            fleet.attempt("again", partial(fleet.assert_untouched, before))
 
-    def go_back(self) -> None:
+    def run_rollback(self) -> None:
         fleets = self.after("upgrade")
         if not self.server.keeps:
             for fleet in fleets:
                 fleet.clients.clear()
-        with in_use(fleets if self.server.keeps else []):
+        with with_clients(fleets if self.server.keeps else []):
             extra = {"fleet_hosts": self.server.playbook, "fleet_accept": self.server.accept}
-            self.play("back", "rollback", fleets, "done", **extra)
-        prove("back", fleets, lambda fleet: fleet.upgrade.start.version)
+            self.play("rollback", "rollback", fleets, "done", **extra)
+        verify("rollback", fleets, lambda fleet: fleet.upgrade.start.version)
 
     def after(self, step: str) -> list[Fleet]:
         """Return the fleets that passed a step."""
         return [fleet for fleet in self.fleets if fleet.steps.get(step) == PASSED]
 
     def play(self, step: str, playbook: str, fleets: Sequence[Fleet], wanted: str, **extra: Any) -> None:
-        """Run a playbook, and note where it did not bring about what is wanted.
+        """Run a playbook and record the fleets that did not reach the expected status.
 
-        What speaks against one node holds the others back: they get a run without it.
+        A blocker on one node stops all of them, so the others are retried without it.
         """
         if not fleets:
             return
         report = self.report(step, playbook, fleets, extra)
-        held = []
+        read_all_data = []
         for fleet in fleets:
             nodes = [node for node in report["nodes"] if node["name"] in fleet.names]
             statuses = {node["status"] for node in nodes}
             if statuses == {"held"}:
-                held.append(fleet)
+                read_all_data.append(fleet)
             elif statuses != {wanted}:
                 fleet.steps[step] = " ".join(why(nodes)) or report["verdict"]
-        if len(held) < len(fleets):
-            self.play(step, playbook, held, wanted, **extra)
+        if len(read_all_data) < len(fleets):
+            self.play(step, playbook, read_all_data, wanted, **extra)
         else:
-            for fleet in held:
+            for fleet in read_all_data:
                 fleet.steps[step] = report["verdict"]
 
     def report(self, step: str, playbook: str, fleets: Sequence[Fleet], extra: dict[str, Any]) -> dict[str, Any]:
-        """Run a playbook of the collection to its end, and return its report."""
+        """Run one of the collection's playbooks and return its report."""
         self.runs += 1
         name = f"{self.runs}-{step}"
         target = fleets[0].upgrade.target
@@ -126,7 +131,7 @@ def run_playbook(
         installation.command(playbook, inventories[0], settings, *others), Path(f"{reports}.txt")
     )
     try:
-        process.wait(PATIENCE)
+        process.wait(TIMEOUT)
     except subprocess.TimeoutExpired:
         os.killpg(process.pid, signal.SIGKILL)
     file = reports / "report.json"
@@ -136,8 +141,8 @@ def run_playbook(
     return report
 
 
-def package(target: Genuine) -> str:
-    """Return what names the package file. Meta nodes have one of their own, and the lab's inventory says which node is one."""
+def package(target: VendorPackage) -> str:
+    """Return the package setting. The inventory selects a separate package for meta nodes."""
     if target.package != "influxdb-data":
         return str(target.file)
     files = {one.package: str(one.file) for one in genuine.packages() if one.version == target.version}
@@ -145,21 +150,21 @@ def package(target: Genuine) -> str:
 
 
 @contextmanager
-def in_use(fleets: Sequence[Fleet]) -> Iterator[None]:
-    """Have clients at all these fleets, until the block is left."""
+def with_clients(fleets: Sequence[Fleet]) -> Iterator[None]:
+    """Run clients on these fleets for the duration of the block."""
     with ExitStack() as clients:
         for fleet in fleets:
-            clients.enter_context(fleet.in_use())
+            clients.enter_context(fleet.with_clients())
         yield
 
 
-def prove(step: str, fleets: Sequence[Fleet], version: Callable[[Fleet], str]) -> None:
-    """Look at all fleets from outside; a step that failed already stays so."""
-    side_by_side(lambda fleet: fleet.attempt(step, partial(fleet.prove, version(fleet))), fleets)
+def verify(step: str, fleets: Sequence[Fleet], version: Callable[[Fleet], str]) -> None:
+    """Verify all fleets, without overwriting an earlier failure."""
+    in_parallel(lambda fleet: fleet.attempt(step, partial(fleet.verify, version(fleet))), fleets)
 
 
 def why(nodes: Sequence[dict[str, Any]]) -> list[str]:
-    """Return what a report says of nodes that are not as wanted: the reason, and what stood in the way."""
+    """Return the reasons and blockers that a report gives for nodes with an unexpected status."""
     reasons = [f"{node['name']}: {node['reason']}" for node in nodes if node["reason"]]
     found = [
         f"{finding['id']}: {finding['message']}"

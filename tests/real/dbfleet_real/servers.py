@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a rehearsal has to know of each product: how to ask it without the collection's code, and who writes to it meanwhile."""
+"""Per-product queries and writers that do not use the collection's code."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ from dbfleet_lab.node import Node
 OWN = "rehearsal"
 """The client's own database."""
 PAUSE = 0.2
-"""Seconds between two of its requests: there may be many such clients at once, and the nodes share one machine."""
+"""Seconds between a client's requests. Many clients and nodes share one machine."""
 
-Complaints = Callable[[], list[str]]
-"""Says what a client has to complain about; it can be asked again later."""
+Problems = Callable[[], list[str]]
+"""Returns the problems that a client has found. Can be called repeatedly."""
 
 
 @dataclass(frozen=True)
@@ -35,40 +35,40 @@ class Server:
 
     playbook: str
     version: Callable[[str], str]
-    """Returns the release that serves at an address."""
+    """Returns the version that serves at an address."""
     holdings: str
-    """The program that prints what a server holds, one of those that Molecule's scenarios use."""
-    client: Callable[[Sequence[Node]], AbstractContextManager[Complaints]]
-    """Writes as long as the block is not left."""
+    """The Molecule script that prints a server's data."""
+    client: Callable[[Sequence[Node]], AbstractContextManager[Problems]]
+    """Writes for the duration of the block."""
     service: str = "influxdb"
-    """Its name, and that of its user."""
+    """The name of the service and its user."""
     port: int = influx.PORT
     ping: tuple[str, int] = ("/ping", 204)
-    """What a client sees of a server that serves: a path, and the status of the answer."""
+    """The path and expected status of the health check."""
     accept: Sequence[str] = ()
-    """What a user has to accept for the way back."""
+    """The findings that must be accepted for a rollback."""
     keeps: bool = True
-    """Whether the old release has what clients wrote to the new one."""
+    """Whether writes to the new version survive a rollback."""
     settings: Mapping[str, Any] = field(default_factory=dict)
-    """What a user has to say for the upgrade, beside the package."""
+    """The variables that the upgrade needs besides the package."""
 
 
-def door(nodes: Sequence[Node]) -> Node:
-    """Return the node that clients speak to: the balancer, where there is one."""
+def entry_node(nodes: Sequence[Node]) -> Node:
+    """Return the node that clients connect to: the load balancer, if there is one."""
     asked = [node for node in nodes if node.product != "influxdb-meta"]
     return next((node for node in asked if node.product == "haproxy"), asked[0])
 
 
 @contextmanager
-def _influxdb(nodes: Sequence[Node]) -> Iterator[Complaints]:
+def _influxdb(nodes: Sequence[Node]) -> Iterator[Problems]:
     Influx(nodes[0].address).query(f"CREATE DATABASE {OWN}", tolerate="already exists")
     with Writer(nodes[0].address, database=OWN, interval=PAUSE) as writer:
         yield lambda: _lost(len(writer.lost()), len(writer.acknowledged))
 
 
 @contextmanager
-def _influxdb_data(nodes: Sequence[Node]) -> Iterator[Complaints]:
-    """Each data node has a client of its own, and has to have what was written to any of them."""
+def _influxdb_data(nodes: Sequence[Node]) -> Iterator[Problems]:
+    """Write through every data node, and expect all writes on each."""
     hosts = [node.address for node in nodes if node.product == "influxdb-data"]
     with ExitStack() as stack:
         writers = []
@@ -84,16 +84,16 @@ def _influxdb_data(nodes: Sequence[Node]) -> Iterator[Complaints]:
 
 
 @contextmanager
-def _influxdb_legacy(nodes: Sequence[Node]) -> Iterator[Complaints]:
+def _influxdb_legacy(nodes: Sequence[Node]) -> Iterator[Problems]:
     with LegacyWriter(LegacyInflux(nodes[0].address), OWN, PAUSE) as writer:
         yield lambda: _lost(len(writer.lost()), writer.acknowledged)
 
 
 @contextmanager
-def _couchdb(nodes: Sequence[Node]) -> Iterator[Complaints]:
+def _couchdb(nodes: Sequence[Node]) -> Iterator[Problems]:
     members = [Couch(node.address, ADMIN) for node in nodes if node.product == "couchdb"]
-    with Load(Couch(door(nodes).address, ADMIN), interval=PAUSE) as load:
-        # Without a balancer, nobody answers while the only node is changed.
+    with Load(Couch(entry_node(nodes).address, ADMIN), interval=PAUSE) as load:
+        # Without a load balancer, requests fail while the only node is upgraded.
         yield lambda: [
             *_lost(len(load.lost(members)), load.writes),
             *load.stale[:3],
@@ -104,7 +104,7 @@ def _couchdb(nodes: Sequence[Node]) -> Iterator[Complaints]:
 def _lost(lost: int, acknowledged: int) -> list[str]:
     if not acknowledged:
         return ["the client could not write at all"]
-    return [f"{lost} of {acknowledged} writes that were acknowledged to a client are lost"] if lost else []
+    return [f"{lost} of {acknowledged} acknowledged writes are lost"] if lost else []
 
 
 SERVERS = {

@@ -1,8 +1,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Let the runs of a test share the modules that Ansible has packed.
+"""Share the AnsiballZ cache among a test's playbook runs.
 
-It keeps them for one run only, a fifth of which is packing where nodes are few.
+Ansible discards it after each run, and with few nodes a fifth of a run goes to packing modules.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ description: Leads the folder where a run keeps the modules that it has packed t
 
 
 class CallbackModule(CallbackBase):
-    """Ansible makes this folder with the first module that it packs, and removes the link to it at its end."""
+    """Links the cache directory before Ansible creates it. Ansible removes only the link on exit."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"

@@ -51,7 +51,7 @@ def stopped(cluster: Cluster, member: Member) -> Iterator[None]:
 
 
 def recorded(member: Member, **changes: Any) -> dict[str, Any]:
-    """What the module returns on one node, as it comes back from there."""
+    """Return the module's result for one node, as the controller receives it."""
     params = {
         **CONNECTION,
         "host": member.address,
@@ -94,7 +94,7 @@ def over_http(cluster: Cluster, subject: str | None) -> dict[str, Any]:
 
 
 def both(cluster: Cluster, node: Member | None) -> dict[str, Any]:
-    """What the recordings tell, which has to be what cloudant_sync tells of the same state."""
+    """Return the verdict from the recorded state, and assert that cloudant_sync agrees."""
     subject = node.name if node else None
     found = record(cluster)
     answer = compared(found, found, subject)
@@ -145,8 +145,8 @@ def test_updates_that_no_count_shows(slow_cluster: Cluster) -> None:
     assert both(slow_cluster, third)["pending"] == 2
 
 
-def test_copies_that_were_made_anew(slow_cluster: Cluster) -> None:
-    """Their peers still keep how far they had come with the files that are gone."""
+def test_recreated_replicas(slow_cluster: Cluster) -> None:
+    """The peers still have checkpoints for the deleted files."""
     first, _second, third = slow_cluster.members
     write(first, 30)
     wait_until_synced(slow_cluster)
@@ -179,7 +179,7 @@ def test_a_database_that_only_some_nodes_know(cluster: Cluster) -> None:
     assert both(cluster, third)["in_sync"]
 
 
-def test_what_was_written_after_the_earlier_recordings_does_not_count(slow_cluster: Cluster) -> None:
+def test_writes_after_the_earlier_recordings_are_ignored(slow_cluster: Cluster) -> None:
     first, _second, third = slow_cluster.members
     write(first, 20)
     wait_until_synced(slow_cluster)
@@ -198,7 +198,7 @@ def test_a_second_node_that_is_out(cluster: Cluster) -> None:
     assert found["reason"] == "members" and second.name in found["msg"]
 
 
-def test_a_node_that_does_not_answer(cluster: Cluster) -> None:
+def test_an_unresponsive_node(cluster: Cluster) -> None:
     _first, second, third = cluster.members
     second.stop()
     found = record(cluster)
@@ -212,7 +212,7 @@ def test_a_node_that_does_not_answer(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("change", ["name", "cookie"])
-def test_a_node_that_is_no_longer_one_of_them(cluster: Cluster, change: str) -> None:
+def test_a_node_outside_the_cluster(cluster: Cluster, change: str) -> None:
     third = cluster.members[2]
     earlier = record(cluster)
     third.stop()
@@ -238,8 +238,8 @@ def test_a_port_that_is_closed_is_named(cluster: Cluster) -> None:
     assert found["reason"] == "unreachable" and f"{first.address}:1 " in found["msg"]
 
 
-def test_a_name_that_the_node_does_not_tell(cluster: Cluster) -> None:
-    """As on the node itself, where it is asked at an address that belongs to no member."""
+def test_a_node_that_does_not_report_its_name(cluster: Cluster) -> None:
+    """This happens on the node itself, when it is queried at an address that belongs to no member."""
     first = cluster.members[0]
     elsewhere = {"host": "localhost.invalid", "name": None}
     params = {**CONNECTION, **elsewhere, "port": first.port, "node_local_host": first.address, "sole": False}

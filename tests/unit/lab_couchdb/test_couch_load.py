@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients that upgrades are tested with see what is lost or stale, and nothing where all is well."""
+"""The test clients detect lost and stale data, and report nothing on a healthy cluster."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def client(member: Member) -> Couch:
 
 @pytest.fixture(autouse=True)
 def _short(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What these clusters have written is in all copies at once."""
+    """These clusters replicate writes immediately."""
     monkeypatch.setattr(couch_load, "SETTLING", 0.3)
 
 
@@ -36,7 +36,7 @@ def until(load: Load, condition: Callable[[], bool]) -> None:
     assert load.writes > 0
 
 
-def test_nothing_is_lost_on_a_cluster_that_is_well(cluster: Cluster) -> None:
+def test_a_healthy_cluster_loses_nothing(cluster: Cluster) -> None:
     with Load(client(cluster.members[0])) as load:
         until(load, lambda: load.writes > 60 and load.reads > 60)
     assert (load.retried, load.failures, load.stale) == ([], [], [])
@@ -44,7 +44,7 @@ def test_nothing_is_lost_on_a_cluster_that_is_well(cluster: Cluster) -> None:
     assert load.lost([client(member) for member in cluster.members]) == []
 
 
-def test_a_node_that_is_back_too_soon_serves_what_is_stale(slow_cluster: Cluster) -> None:
+def test_a_node_that_returns_too_soon_serves_stale_data(slow_cluster: Cluster) -> None:
     first, _second, third = slow_cluster.members
     with Load(client(first)) as load:
         until(load, lambda: load.writes > 20)
@@ -58,7 +58,7 @@ def test_a_node_that_is_back_too_soon_serves_what_is_stale(slow_cluster: Cluster
     assert load.lost([client(first)]) == []
 
 
-def test_what_a_retry_does_not_cure_is_a_failure(cluster: Cluster) -> None:
+def test_a_failed_retry_is_a_failure(cluster: Cluster) -> None:
     first, _second, third = cluster.members
     with Load(client(first)) as load:
         until(load, lambda: load.writes > 20)
@@ -71,7 +71,7 @@ def test_what_a_retry_does_not_cure_is_a_failure(cluster: Cluster) -> None:
     assert load.lost([client(first)]) == []
 
 
-def test_a_write_whose_answer_was_lost_counts_as_what_it_made(cluster: Cluster) -> None:
+def test_a_write_with_a_lost_response_counts_as_written(cluster: Cluster) -> None:
     """The second attempt is a conflict with the first."""
     [first, *_others] = cluster.members
     load = Load(client(first), "db")

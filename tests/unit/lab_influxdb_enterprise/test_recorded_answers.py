@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's stand-in for meta nodes answers as genuine ones do, their traps among it."""
+"""The meta node simulator matches the recorded responses of real nodes, including their quirks."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ sys.path.insert(0, str(TESTS / "lab/influxdb_enterprise"))
 
 from enterprise_sim import meta as sim  # noqa: E402  (the path above is needed first)
 from enterprise_sim.node import Settings  # noqa: E402
-from enterprise_sim.web import Answer, Request, ask, serve, told  # noqa: E402
+from enterprise_sim.web import Request, Response, request_json, send_request, serve  # noqa: E402
 
 RECORDED = json.loads((TESTS / "fixtures/influxdb-cluster/answers-1.8.11-c1.2.0.json").read_text(encoding="utf-8"))
 VERSION = "1.8.11-c1.2.0"
@@ -35,7 +35,7 @@ def free_port() -> int:
 
 
 class Node:
-    """A meta node on the loopback address, which looks at the others when it is told to."""
+    """A meta node on loopback that polls its peers on demand."""
 
     def __init__(self, folder: Path) -> None:
         http, raft = free_port(), free_port()
@@ -47,8 +47,8 @@ class Node:
         self.meta = sim.Meta(Settings(str(config)), VERSION)
         self.server: ThreadingHTTPServer = serve(("127.0.0.1", http), self.handle, VERSION)
 
-    def handle(self, request: Request) -> Answer:
-        return self.meta.welcome(request) if request.page == "/welcome" else self.meta.handle(request)
+    def handle(self, request: Request) -> Response:
+        return self.meta.initialize(request) if request.page == "/welcome" else self.meta.handle(request)
 
     def stop(self) -> None:
         self.server.shutdown()
@@ -57,12 +57,12 @@ class Node:
 
 @pytest.fixture
 def data_node() -> Iterator[str]:
-    """The address of a data node for its members."""
+    """The cluster address of a data node."""
     port = free_port()
 
-    def handle(request: Request) -> Answer:
+    def handle(request: Request) -> Response:
         there = {"tcpAddr": f"127.0.0.1:{port}", "httpAddr": "127.0.0.1:8086"}
-        return Answer.of(there if request.page == "/join" else [SHARD])
+        return Response.of(there if request.page == "/join" else [SHARD])
 
     server = serve(("127.0.0.1", port), handle, VERSION)
     yield f"127.0.0.1:{port}"
@@ -77,25 +77,25 @@ def cluster(tmp_path: Path, data_node: str) -> Iterator[list[Node]]:
     for node in nodes:
         posted(nodes[0], "/join", node.meta.http)
     posted(nodes[0], "/add-data", data_node)
-    look(nodes)
+    poll(nodes)
     yield nodes
     for node in nodes:
         node.stop()
 
 
-def posted(node: Node, page: str, address: str) -> Answer:
+def posted(node: Node, page: str, address: str) -> Response:
     form = {"Content-Type": "application/x-www-form-urlencoded"}
-    return ask(node.meta.http, Request("POST", page, form, f"addr={address}".encode()), timeout=5)
+    return send_request(node.meta.http, Request("POST", page, form, f"addr={address}".encode()), timeout=5)
 
 
-def look(nodes: list[Node]) -> None:
+def poll(nodes: list[Node]) -> None:
     for _time in range(2):
         for node in nodes:
-            node.meta.look()
+            node.meta.poll()
 
 
 def shape(found: Any) -> Any:
-    """Return which keys an answer has, at every depth, and of what type their values are."""
+    """Return a response's nested keys and value types."""
     if isinstance(found, dict):
         return {key: shape(value) for key, value in found.items()}
     return [shape(found[0])] if isinstance(found, list) and found else type(found)
@@ -105,51 +105,51 @@ def shape(found: Any) -> Any:
     ("page", "recorded"),
     [("/status", "leader"), ("/show-cluster", "members"), ("/show-shards?verbose=true", "shards")],
 )
-def test_answers_have_the_recorded_shape(cluster: list[Node], page: str, recorded: str) -> None:
-    assert shape(told(cluster[0].meta.http, page)) == shape(RECORDED[recorded])
+def test_responses_have_the_recorded_shape(cluster: list[Node], page: str, recorded: str) -> None:
+    assert shape(request_json(cluster[0].meta.http, page)) == shape(RECORDED[recorded])
 
 
-def test_without_a_quorum_there_are_no_members_and_all_is_well(cluster: list[Node]) -> None:
+def test_loss_of_quorum_returns_no_members_and_no_error(cluster: list[Node]) -> None:
     for node in cluster[1:]:
         node.stop()
-    cluster[0].meta.look()
-    assert told(cluster[0].meta.http, "/show-cluster") == RECORDED["no_members"]
-    status = told(cluster[0].meta.http, "/status")
+    cluster[0].meta.poll()
+    assert request_json(cluster[0].meta.http, "/show-cluster") == RECORDED["no_members"]
+    status = request_json(cluster[0].meta.http, "/status")
     assert (status["leader"], status["peers"]) == (
         RECORDED["without_quorum"]["leader"],
         RECORDED["without_quorum"]["peers"],
     )
-    assert ask(cluster[0].meta.http, Request("GET", "/ping")).status == 200
+    assert send_request(cluster[0].meta.http, Request("GET", "/ping")).status == 200
 
 
-def test_another_one_leads_when_the_leader_is_away_and_goes_on_when_it_is_back(cluster: list[Node]) -> None:
+def test_a_new_leader_stays_after_the_old_one_returns(cluster: list[Node]) -> None:
     first = next(node for node in cluster if node.meta.raft == node.meta.leader)
     others = [node for node in cluster if node is not first]
     first.stop()
-    look(others)
+    poll(others)
     assert {node.meta.leader for node in others} == {min(node.meta.raft for node in others)}
 
 
-def test_a_follower_is_behind_until_it_looks(cluster: list[Node], data_node: str) -> None:
+def test_a_follower_lags_until_it_polls(cluster: list[Node], data_node: str) -> None:
     leader = next(node for node in cluster if node.meta.raft == node.meta.leader)
     follower = next(node for node in cluster if node is not leader)
     leader.meta.add("data", {"tcpAddr": "late:8088", "httpAddr": "late:8086", "status": "joined"})
-    assert len(told(follower.meta.http, "/show-cluster")["data"]) == 1
-    follower.meta.look()
-    assert len(told(follower.meta.http, "/show-cluster")["data"]) == 2
+    assert len(request_json(follower.meta.http, "/show-cluster")["data"]) == 1
+    follower.meta.poll()
+    assert len(request_json(follower.meta.http, "/show-cluster")["data"]) == 2
 
 
-def test_a_member_that_was_not_heard_of_for_long_has_no_release(cluster: list[Node], data_node: str) -> None:
+def test_the_version_of_a_silent_member_expires(cluster: list[Node], data_node: str) -> None:
     def release() -> str:
-        return str(told(cluster[0].meta.http, "/show-cluster")["data"][0]["version"])
+        return str(request_json(cluster[0].meta.http, "/show-cluster")["data"][0]["version"])
 
     assert release() == RECORDED["member_down"]["data"][1]["version"] == ""
     body = json.dumps({"tcpAddr": data_node, "version": VERSION}).encode()
-    ask(cluster[0].meta.http, Request("POST", "/announce", {}, body))
+    send_request(cluster[0].meta.http, Request("POST", "/announce", {}, body))
     assert release() == VERSION
     cluster[0].meta.heard[data_node] = VERSION, time.time() - 31
     assert release() == ""
 
 
-def test_a_member_that_is_added_again_is_the_same(cluster: list[Node], data_node: str) -> None:
+def test_adding_a_member_is_idempotent(cluster: list[Node], data_node: str) -> None:
     assert json.loads(posted(cluster[0], "/add-data", data_node).body)["id"] == 4

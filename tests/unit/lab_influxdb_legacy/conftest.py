@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Servers of the lab's stand-in for InfluxDB 0.7 and 0.8, each a process with a folder of its own."""
+"""Simulated InfluxDB 0.7 and 0.8 servers, each with its own process and directory."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ class Answer:
 
 
 class Server:
-    """One server; what it stores survives its end, and another release can be started on it."""
+    """A server whose data survives restarts and version changes."""
 
     lab = str(LAB)
 
@@ -138,7 +138,7 @@ class Server:
         assert answer.status == 200, answer
 
     def query(self, database: str, text: str) -> Any:
-        """What is found; 0.8.3 refuses a question for which it has no shard to ask."""
+        """Return a query's result, tolerating the error of 0.8.3 when no shard matches."""
         answer = self.get(f"/db/{database}/series", q=text)
         if (answer.status, answer.text) == (400, "Couldn't look up columns"):
             return []
@@ -160,7 +160,10 @@ class Server:
         return (self.folder / "influxdb.log").read_text(encoding="utf-8")
 
     def migrate(self, **query: str) -> None:
-        """Start a migration and wait for its end, which nothing tells but the markers; the one before may not quite have ended."""
+        """Start a migration and wait for its marker files, the only sign of completion.
+
+        A previous one may still be finishing.
+        """
         self.wait(lambda: self.post("/cluster/migrate_data", **query).status == 202, "no migration begins")
         self.wait_until_migrated()
 
@@ -175,7 +178,7 @@ class Server:
 
 
 def _free_ports(number: int) -> list[int]:
-    """Ports that nobody has; all are held until the last is found, so that they differ."""
+    """Return free ports. All are bound at once, so that they are distinct."""
     sockets = [socket.create_server(("127.0.0.1", 0)) for _each in range(number)]
     ports = [each.getsockname()[1] for each in sockets]
     for each in sockets:
@@ -184,14 +187,14 @@ def _free_ports(number: int) -> list[int]:
 
 
 class Servers:
-    """Makes servers below one folder, and ends those that still run."""
+    """Creates servers in one directory and stops them afterwards."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self._all: list[Server] = []
 
     def new(self, data: Server | None = None, without: tuple[str, ...] = (), **options: Any) -> Server:
-        """A server, on a copy of another one's folder."""
+        """A server, on a copy of another one's directory."""
         folder = self.folder / str(len(self._all))
         if data:
             shutil.copytree(data.folder, folder, ignore=shutil.ignore_patterns("influxdb.log", *without))
@@ -207,7 +210,7 @@ class Servers:
 
 @pytest.fixture(scope="session")
 def shared_servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
-    """For what a whole session needs."""
+    """Servers that last for the whole session."""
     servers = Servers(tmp_path_factory.mktemp("shared"))
     yield servers
     servers.end()

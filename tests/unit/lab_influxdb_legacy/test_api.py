@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the API does with points, users and databases, beyond what was recorded."""
+"""API behaviour for points, users and databases that the recordings do not cover."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def test_series_are_deleted_in_part_and_dropped_whole(fresh: Any) -> None:
 
 
 @pytest.mark.parametrize(("precision", "moment"), [("s", 1), ("ms", 1000), ("m", 1000), ("u", 1000000)])
-def test_times_are_in_the_precision_that_is_asked_for(fresh: Any, precision: str, moment: int) -> None:
+def test_times_have_the_requested_precision(fresh: Any, precision: str, moment: int) -> None:
     fresh.write("d", "cpu", ["time", "v"], [[moment, 1]], time_precision=precision)
     assert fresh.points("d", "select v from cpu") == [[1000, 10001, 1]]
     found = fresh.get("/db/d/series", q="select v from cpu", time_precision=precision)
@@ -64,7 +64,7 @@ def test_an_administrator_gets_another_password(fresh: Any) -> None:
     assert fresh.request("GET", "/cluster_admins/authenticate", auth="root:other").status == 200
 
 
-def test_an_answer_is_compressed_where_that_is_asked_for(fresh: Any) -> None:
+def test_responses_are_compressed_on_request(fresh: Any) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", fresh.api)
     connection.request("GET", "/ping", headers={"Accept-Encoding": "deflate,gzip"})
     answer = connection.getresponse()
@@ -73,7 +73,7 @@ def test_an_answer_is_compressed_where_that_is_asked_for(fresh: Any) -> None:
     connection.close()
 
 
-def test_a_new_folder_gets_what_a_real_server_makes(fresh: Any) -> None:
+def test_a_new_directory_has_the_real_layout(fresh: Any) -> None:
     found = sorted(str(path.relative_to(fresh.folder)) for path in fresh.folder.rglob("*"))
     assert {"raft/log", "raft/name", "raft/snapshot", "wal/log.1", "wal/index.1", "db/shard_db_v2"} <= set(found)
 
@@ -92,7 +92,7 @@ def test_a_bad_configuration_is_two_lines_and_no_failure(servers: Any, text: str
     assert done.stdout.count("\n") == 3
 
 
-def test_the_program_says_its_version(servers: Any) -> None:
+def test_the_binary_prints_its_version(servers: Any) -> None:
     server = servers.new()
     done = subprocess.run(
         server.command("0.7.3", "-v"), env={"PYTHONPATH": server.lab}, capture_output=True, text=True, check=True

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two servers that are one cluster: what they share, and what each has for itself."""
+"""Shared and local state in a two-server cluster."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SHARED = ("/db", "/cluster/shards", "/cluster_admins", "/cluster/servers", "/db/
 
 @pytest.fixture
 def pair(servers: Any) -> list[Any]:
-    """Two of 0.7.3, with six shards."""
+    """Two 0.7.3 servers with six shards."""
     first = servers.new().start("0.7.3")
     second = servers.new(seed=first).start("0.7.3")
     assert second.post("/db", {"name": "test"}).status == 201
@@ -39,7 +39,7 @@ def count(server: Any) -> int:
     return found.json[0]["points"][0][1] if found.status == 200 else 0
 
 
-def test_both_know_the_same_and_each_has_half_of_the_shards(pair: list[Any]) -> None:
+def test_servers_share_metadata_and_split_the_shards(pair: list[Any]) -> None:
     first, second = pair
     for path in SHARED:
         assert first.get(path).json == second.get(path).json
@@ -48,7 +48,7 @@ def test_both_know_the_same_and_each_has_half_of_the_shards(pair: list[Any]) -> 
     assert [count(server) for server in pair] == [6, 6]
 
 
-def test_a_migration_moves_what_its_own_server_has(upgraded: list[Any]) -> None:
+def test_a_migration_moves_only_local_shards(upgraded: list[Any]) -> None:
     first, second = upgraded
     first.migrate()
     assert second.marked() == []
@@ -57,7 +57,7 @@ def test_a_migration_moves_what_its_own_server_has(upgraded: list[Any]) -> None:
     assert [count(server) for server in upgraded] == [6, 6]
 
 
-def test_spaces_are_those_of_the_cluster(upgraded: list[Any]) -> None:
+def test_spaces_are_cluster_wide(upgraded: list[Any]) -> None:
     space = {"name": "mine", "regex": "/.*/", "retentionPolicy": "inf", "shardDuration": "7d"}
     first, second = upgraded
     assert second.post("/cluster/shard_spaces/test", space).status == 200
@@ -67,7 +67,7 @@ def test_spaces_are_those_of_the_cluster(upgraded: list[Any]) -> None:
     assert {shard["spaceName"] for shard in second.get("/cluster/shards").json} == {"mine"}
 
 
-def test_a_server_hears_of_what_it_missed(pair: list[Any]) -> None:
+def test_a_restarted_server_catches_up(pair: list[Any]) -> None:
     first, second = pair
     second.stop()
     assert first.post("/db", {"name": "later"}).status == 201
@@ -77,7 +77,7 @@ def test_a_server_hears_of_what_it_missed(pair: list[Any]) -> None:
     assert {"name": "still later"} in second.get("/db").json
 
 
-def test_what_cannot_be_asked_is_an_error(pair: list[Any]) -> None:
+def test_an_unreachable_server_is_an_error(pair: list[Any]) -> None:
     first, second = pair
     second.stop()
     assert first.get("/db/test/series", q="select count(v) from cpu").status == 500
@@ -90,7 +90,7 @@ def test_a_second_server_without_the_first_changes_nothing(pair: list[Any]) -> N
     assert second.get("/db").json == [{"name": "test"}]
 
 
-def test_a_server_that_was_alone_hears_of_what_it_missed_with_the_next_change(pair: list[Any]) -> None:
+def test_an_isolated_server_catches_up_at_the_next_change(pair: list[Any]) -> None:
     first, second = pair
     second.stop()
     assert first.post("/db", {"name": "later"}).status == 201

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the lab puts on nodes: configurations that the server reads, and data that a migration has to carry."""
+"""The configuration and fixture data that the lab puts on nodes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The small parts of the stand-in: durations, JSON, configuration, queries."""
+"""The small parts of the simulator: durations, JSON, configuration, queries."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_durations_of_go(text: str, seconds: float) -> None:
 
 
 @pytest.mark.parametrize("text", ["u", "1u", "1", "1d", "", "banana", "1s ", "-"])
-def test_what_is_no_duration_of_go(text: str) -> None:
+def test_invalid_go_durations(text: str) -> None:
     with pytest.raises(ValueError, match="invalid duration"):
         durations.go_seconds(text)
 
@@ -44,7 +44,7 @@ def test_durations_of_shard_spaces(text: str, wanted: int) -> None:
     assert durations.microseconds(text) == wanted
 
 
-def test_retention_may_be_without_end() -> None:
+def test_infinite_retention() -> None:
     assert durations.retention("inf") is None
     assert durations.retention("") is None
     assert durations.retention("1d") == 86400 * SECOND
@@ -83,7 +83,7 @@ def test_json_as_go_writes_it(value: Any, text: str) -> None:
         (b"[bad]", "invalid character 'b' looking for beginning of value"),
     ],
 )
-def test_complaints_about_json_are_those_of_go(body: bytes, complaint: str) -> None:
+def test_json_errors_match_go(body: bytes, complaint: str) -> None:
     with pytest.raises(ValueError, match=f"^{complaint}$"):
         gojson.loads(body)
 
@@ -155,7 +155,7 @@ def test_series_of_queries(text: str, name: str, wanted: bool) -> None:
 @pytest.mark.parametrize(
     "text", ["", "selec * from x", "select * from", "select * from x where v", "list", "select * from x $"]
 )
-def test_what_is_no_query(text: str) -> None:
+def test_invalid_queries(text: str) -> None:
     with pytest.raises(ValueError, match="Error at 1:"):
         language.parse(text, NOW)
 

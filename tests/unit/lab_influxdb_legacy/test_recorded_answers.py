@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stand-in answers every question of the collection as the genuine 0.7.3, 0.8.3 and 0.8.8 did, in their order, on the same data."""
+"""The simulator matches the recorded responses of real 0.7.3, 0.8.3 and 0.8.8 to the collection's requests."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recordi
 
 
 def ask(server: Any, exchange: dict[str, Any]) -> Any:
-    """Send a recorded question again."""
+    """Replay a recorded request."""
     method, _space, path = exchange["ask"].partition(" ")
     target = f"{path}?{urlencode(exchange.get('query', {}))}"
     body = json.dumps(exchange["body"]) if "body" in exchange else None
@@ -25,7 +25,7 @@ def ask(server: Any, exchange: dict[str, Any]) -> Any:
 
 @pytest.fixture(scope="module")
 def told(shared_servers: Any) -> dict[str, list[Any]]:
-    """What the stand-in of each release answers, each on the folder that the former one left."""
+    """The simulator's responses for each version, upgrading the same data directory."""
     server = shared_servers.new()
     answers: dict[str, list[Any]] = {}
     for release in session.SESSIONS:
@@ -42,7 +42,7 @@ def told(shared_servers: Any) -> dict[str, list[Any]]:
 
 
 @pytest.mark.parametrize("release", session.SESSIONS)
-def test_answers_as_recorded(told: Any, release: str) -> None:
+def test_responses_match_the_recording(told: Any, release: str) -> None:
     differing = []
     for exchange, answer in zip(
         Recording.read(path_of("influxdb_legacy", release)).exchanges, told[release], strict=True

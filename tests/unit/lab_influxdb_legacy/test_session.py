@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stand-in answers as real servers of 0.7.3, 0.8.3 and 0.8.8 did: the same requests, status codes, bodies and log lines."""
+"""The simulator matches the status codes, bodies and log lines of real 0.7.3, 0.8.3 and 0.8.8 servers."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ RUNNING_COUNT = 11599
 
 
 def load(server: Any) -> None:
-    """The points that the real server had, as far as what was recorded shows them."""
+    """Load the real server's points, as far as the recording shows them."""
     values = {0: 23.7965, 1: 54.4229}
     cpu = [[TIME - n * 60, f"server{n % 20:02}", n, values.get(n, n / 7)] for n in range(26000)]
     for start in range(0, len(cpu), 2000):
@@ -39,7 +39,7 @@ def load(server: Any) -> None:
 
 
 class Replay:
-    """Sends the steps of the phases and keeps the answers."""
+    """Sends each phase's requests and collects the responses."""
 
     def __init__(self, servers: Any) -> None:
         self.servers = servers
@@ -123,7 +123,7 @@ def replay(shared_servers: Any) -> Iterator[Replay]:
 
 
 def comparable(text: str) -> Any:
-    """An answer without what differs from one server to the next: ports, names of raft, folders, the order of maps, now."""
+    """Normalize a response's ports, raft names, directories, map order and current time."""
     text = re.sub(r"127\.0\.0\.1:\d+", "ADDRESS", text)
     text = re.sub(r"[0-9a-f]{16}\"", 'NAME"', text)
     text = re.sub(r"/\S+/admin/interfaces", "FOLDER/admin/interfaces", text)
@@ -137,7 +137,7 @@ def comparable(text: str) -> Any:
 
 
 @pytest.mark.parametrize(("phase", "number"), STEPS)
-def test_answers_as_recorded(replay: Replay, phase: str, number: int) -> None:
+def test_responses_match_the_recording(replay: Replay, phase: str, number: int) -> None:
     step, answer = SESSION[phase][number], replay.answers[phase, number]
     assert (answer.status, comparable(answer.text)) == (step["status"], comparable(step["answer"]))
     if "headers" in step:
@@ -152,13 +152,13 @@ def test_spaces_of_a_database_are_listed_with_the_last_created_first(replay: Rep
 
 
 def log_lines(text: str, folder: Any = "FOLDER") -> list[str]:
-    """Lines without their time, addresses and the folder."""
+    """Lines without their time, addresses and the directory."""
     text = re.sub(r"127\.0\.0\.1:\d+", "ADDRESS", text.replace(str(folder), "FOLDER"))
     return [line.partition("] ")[2] for line in text.splitlines()]
 
 
 def by_shard(lines: list[str]) -> list[list[str]]:
-    """The lines of each old shard in an order of their own: the real one takes databases in that of a Go map."""
+    """Sort each old shard's lines, because the real server iterates over databases in Go map order."""
     groups: list[list[str]] = [[]]
     for line in lines:
         if "migrateDir:" in line:
@@ -202,7 +202,7 @@ def test_all_rows_are_equal_after_the_migration(replay: Replay) -> None:
         assert replay.new.query("test", statement) == old.query("test", statement)
 
 
-def test_without_the_raft_folder_every_shard_is_marked_and_nothing_is_there(replay: Replay) -> None:
+def test_without_the_raft_directory_shards_are_marked_but_not_migrated(replay: Replay) -> None:
     server = replay.without_raft
     assert server.marked() == server.shards()
     assert server.shards("shard_db_v2") == []

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from dbfleet_real.comparison import lacking
+from dbfleet_real.comparison import losses
 
 BEFORE: dict[str, Any] = {
     "databases": ["a", "b"],
@@ -31,7 +31,7 @@ BEFORE: dict[str, Any] = {
     ],
 )
 def test_nothing_is_lost(now: dict[str, Any]) -> None:
-    assert list(lacking(BEFORE, now)) == []
+    assert list(losses(BEFORE, now)) == []
 
 
 @pytest.mark.parametrize(
@@ -47,4 +47,4 @@ def test_nothing_is_lost(now: dict[str, Any]) -> None:
     ],
 )
 def test_a_loss_is_named(now: dict[str, Any], lost: list[str]) -> None:
-    assert list(lacking(BEFORE, now)) == lost
+    assert list(losses(BEFORE, now)) == lost

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from dbfleet_real.matrix import Setting, Upgrade, chain_packages, chosen, neighbours, possible
 
-from dbfleet_lab.genuine import Genuine, choose
 from dbfleet_lab.shell import LabError
+from dbfleet_lab.genuine import VendorPackage, choose
 
 FILES = {
     "new.deb": ("influxdb", "1.8.10-1", "amd64", ""),
@@ -30,7 +30,7 @@ FILES = {
 
 
 @pytest.fixture
-def packages() -> tuple[Genuine, ...]:
+def packages() -> tuple[VendorPackage, ...]:
     return choose({Path(name): fields for name, fields in FILES.items()})
 
 
@@ -46,7 +46,7 @@ def test_the_table_of_paths_is_read_without_ansible() -> None:
     )
 
 
-def test_packages_are_known_by_what_they_say_of_themselves(packages: tuple[Genuine, ...]) -> None:
+def test_packages_are_identified_by_their_control_fields(packages: tuple[VendorPackage, ...]) -> None:
     assert [(one.product, one.version, one.file.name) for one in packages] == [
         ("couchdb", "3.3.10", "couch 3.10"),
         ("couchdb", "3.4.3", "couch 3.4"),
@@ -58,13 +58,13 @@ def test_packages_are_known_by_what_they_say_of_themselves(packages: tuple[Genui
     ]
 
 
-def test_two_packages_of_one_release_are_refused() -> None:
+def test_two_packages_of_one_version_are_refused() -> None:
     twice = {Path(name): ("influxdb", version, "amd64", "") for name, version in (("a", "1.3.9-1"), ("b", "1.3.9"))}
     with pytest.raises(LabError, match="a and b are both influxdb"):
         choose(twice)
 
 
-def test_every_path_of_the_table_is_found(packages: tuple[Genuine, ...]) -> None:
+def test_every_path_of_the_table_is_found(packages: tuple[VendorPackage, ...]) -> None:
     assert shown(list(possible(packages))) == [
         "couchdb 3.3.10 to 3.4.3, 1 node",
         "couchdb 3.3.10 to 3.4.3, 3 nodes",
@@ -80,7 +80,7 @@ def test_every_path_of_the_table_is_found(packages: tuple[Genuine, ...]) -> None
     ]
 
 
-def test_the_next_release_is_enough_for_a_quick_look(packages: tuple[Genuine, ...]) -> None:
+def test_the_default_target_is_the_next_version(packages: tuple[VendorPackage, ...]) -> None:
     assert shown(neighbours(possible(packages[3:]))) == [
         "influxdb_metastore 0.11.1 to 1.3.9, 1 node",
         "influxdb_metastore 0.11.1 to 1.3.9, 1 node, recorded data",
@@ -89,12 +89,12 @@ def test_the_next_release_is_enough_for_a_quick_look(packages: tuple[Genuine, ..
     ]
 
 
-def test_releases_can_be_named(packages: tuple[Genuine, ...]) -> None:
+def test_versions_can_be_selected(packages: tuple[VendorPackage, ...]) -> None:
     found = chosen(possible(packages), ["influxdb"], ["0.11.1", "1.3.9"], ["1.8.10"])
     assert [(one.start.version, one.target.version, one.setting) for one in found] == [("1.3.9", "1.8.10", Setting())]
 
 
-def test_old_shards_go_to_no_release_that_cannot_convert_them() -> None:
+def test_old_shards_need_a_target_that_can_convert_them() -> None:
     files = {Path(version): ("influxdb", version, "amd64", "") for version in ("0.10.3", "1.4.3", "1.8.10")}
     recorded = [one for one in possible(choose(files)) if one.setting.data == "recorded"]
     assert shown(recorded) == ["influxdb_metastore 0.10.3 to 1.4.3, 1 node, recorded data"]

@@ -16,7 +16,7 @@ from cast.host import CastError
 
 
 def main(argv: list[str]) -> int:
-    """Run one command; an error is one message and exit code 1."""
+    """Run one command. On an error, print a message and exit with 1."""
     options = _parser().parse_args(argv)
     if os.geteuid():
         print("cast must be run as root.", file=sys.stderr)
@@ -31,7 +31,7 @@ def main(argv: list[str]) -> int:
 
 def _install(options: argparse.Namespace) -> None:
     if not (options.dbnode or options.lbnode):
-        raise CastError("what to install is not said: -db, -lb or both")
+        raise CastError("specify -db, -lb or both")
     if options.dbnode:
         dbnode.install(options.config, options.password, options.maintenance)
     if options.lbnode:

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from couchdb_sim.distribution import ask_hidden
+from couchdb_sim.distribution import call_hidden
 from couchdb_sim.errors import NodeDown
 from couchdb_sim.ini import Config, VmArgs, chain
 
@@ -33,7 +33,7 @@ SERVICE = Path("/etc/sv/cloudant")
 SUPERVISED = Path("/etc/service/cloudant")
 DEFAULT_PASSWORD = "pass"
 DEFAULT_QUORUM = {"q": 8, "r": 2, "w": 2, "n": 3}
-# In place of a value, this has one made up.
+# A placeholder that requests a generated value.
 GENERATED = "open_ssl"
 DISTRIBUTION_PORT = 9000
 USERS = ("admin", "cloudant")
@@ -58,7 +58,7 @@ def install(file: Path | None, password: str | None, maintenance: bool) -> None:
 
 
 def uninstall() -> None:
-    """Stop the service and remove the package. Data stay, and the configuration as a backup."""
+    """Stop the service and remove the package. Keep the data and a backup of the configuration."""
     SUPERVISED.unlink(missing_ok=True)
     if (SERVICE / "supervise/ok").exists():
         host.run("sv", "-w", "30", "force-shutdown", str(SERVICE))
@@ -68,7 +68,7 @@ def uninstall() -> None:
 
 
 def configure(file: Path) -> None:
-    """Give an installed node other settings; what it has of its own stays."""
+    """Reconfigure an installed node, keeping its node-specific settings."""
     own = {"maintenance_mode": mode} if (mode := _config().get("couchdb", "maintenance_mode")) else {}
     _write(_read(file), own)
     restart()
@@ -97,7 +97,7 @@ def set_maintenance(on: bool) -> None:
 
 
 def export(file: Path) -> None:
-    """Write what further nodes of the cluster need."""
+    """Write the settings that additional nodes need."""
     config = _config()
     settings = {
         "users": {user: config.get("admins", user) for user in USERS},
@@ -112,7 +112,7 @@ def export(file: Path) -> None:
 
 
 def add(hosts: list[str]) -> None:
-    """Make hosts members of this node's cluster."""
+    """Add hosts to this node's cluster."""
     for name in hosts:
         _nodes("PUT", name, body={})
 
@@ -176,7 +176,7 @@ def _config() -> Config:
 
 
 def _nodes(method: str, name: str, body: Settings | None = None, **query: str) -> Any:
-    """Read or change one document of the database of nodes."""
+    """Read or change one document of the nodes database."""
     content = "" if body is None else json.dumps(body)
     status, answer = _ask("backdoor", method, ["nodes", f"cloudant@{name}"], query, content)
     if status >= 400:
@@ -193,10 +193,10 @@ def _answers() -> bool:
 
 
 def _ask(function: str, *arguments: Any) -> Any:
-    """Have the running server do something, as whoever has the cookie may."""
+    """Call the running server, authenticating with the cookie."""
     server = VmArgs.of(ETC)
     try:
-        return ask_hidden(server.name, server.cookie, server.dist_port, function, *arguments).result(ANSWER_LIMIT)
+        return call_hidden(server.name, server.cookie, server.dist_port, function, *arguments).result(ANSWER_LIMIT)
     except (NodeDown, TimeoutError) as error:
         raise CastError(f"{server.name} does not answer") from error
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What CAST does to the host: programs, packages, and what the installer has left in root's home."""
+"""CAST's host operations: commands, packages and the installer's files."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ HAS_RPM = Path("/etc/redhat-release").exists()
 
 
 class CastError(Exception):
-    """Anything that CAST cannot do."""
+    """A CAST command failed."""
 
 
 def run(*command: str) -> str:
-    """Run a program to its end; returns what it printed."""
+    """Run a command and return its output."""
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if done.returncode:
         raise CastError(f"{' '.join(command)}: {(done.stderr + done.stdout).strip()}")
@@ -25,7 +25,7 @@ def run(*command: str) -> str:
 
 
 def version() -> str:
-    """The release that the installer brought."""
+    """Return the installer's version."""
     return (EXTRACTED / "version.txt").read_text(encoding="ascii").strip()
 
 
@@ -37,7 +37,7 @@ def has(package: str) -> bool:
 
 
 def install(package: str) -> None:
-    """Install a package of the installer's; it is refused where it is installed already."""
+    """Install one of the installer's packages. Fail if it is already installed."""
     if has(package):
         raise CastError(f"{package} is installed already; run cast system uninstall first")
     found = sorted((EXTRACTED / "repo").glob(f"{package}_*"))

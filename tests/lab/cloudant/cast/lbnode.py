@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Load balancer nodes: HAProxy, configured from the template that the package brings."""
+"""Load balancer nodes: HAProxy, configured from the packaged template."""
 
 from __future__ import annotations
 

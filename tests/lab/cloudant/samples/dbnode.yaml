@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What all database nodes of a cluster have in common; open_ssl has a value made up.
+# Settings shared by all database nodes. open_ssl requests a generated value.
 ---
 dbnode:
   users:

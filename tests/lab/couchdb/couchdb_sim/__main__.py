@@ -18,7 +18,7 @@ from couchdb_sim.server import Request, Response, Server
 
 
 def run(home: Path) -> None:
-    """Serve until a signal says to stop."""
+    """Serve until a stop signal arrives."""
     node = Node(home)
     epmd_port = int(node.config.get("sim", "epmd_port", "4369"))
     if epmd_port:
@@ -40,7 +40,7 @@ def _clustered(node: Node) -> Server:
 
 
 def _node_local(node: Node) -> Server:
-    """Port 5986 of 2.x, where everybody who reaches it may do everything."""
+    """Serve the node-local port 5986 of 2.x, without authentication."""
 
     def respond(request: Request) -> Response:
         status, body = backdoor.respond(node, request.method, request.parts, request.query, request.body.decode())
@@ -58,7 +58,7 @@ def _wait_for_signal() -> None:
     stop = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: stop.set())
-    # Without a limit, a signal that another thread is given would not wake this one, which alone handles it.
+    # Without a timeout, a signal delivered to another thread would not wake the main thread.
     while not stop.wait(0.2):
         pass
 

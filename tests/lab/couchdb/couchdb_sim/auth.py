@@ -23,7 +23,7 @@ HASH = re.compile(r"-pbkdf2-(?P<key>[0-9a-f]+),(?P<salt>[0-9a-f]+),(?P<rounds>\d
 
 @dataclass(frozen=True)
 class User:
-    """Who asks; nobody has no name."""
+    """The requesting user. An anonymous user has no name."""
 
     name: str | None = None
     roles: tuple[str, ...] = ()
@@ -36,13 +36,13 @@ class User:
 
 @dataclass
 class Authentication:
-    """Knows the administrators of one node."""
+    """Authenticates a node's administrators."""
 
     config: Config
     section = "couch_httpd_auth"
 
     def prepare(self) -> None:
-        """Replace plain passwords by their hashes, and make a secret for cookies where there is none."""
+        """Hash plain passwords, and generate the cookie secret if it is missing."""
         for name, value in self.config.section("admins").items():
             hashed = self.stored("admins", value)
             if hashed != value:
@@ -55,11 +55,11 @@ class Authentication:
         return f"-pbkdf2-{_derive(password, salt, rounds).hex()},{salt},{rounds}"
 
     def stored(self, section: str, value: str) -> str:
-        """How a setting is kept: passwords of administrators as hashes."""
+        """Return a setting's stored form, which is a hash for administrators' passwords."""
         return self.hash(value) if section == "admins" and not HASH.fullmatch(value) else value
 
     def user(self, authorization: str, cookie: str) -> User:
-        """Who a request comes from; wrong credentials are refused, none at all are nobody's."""
+        """Return a request's user, who is anonymous without credentials. Reject wrong credentials."""
         if authorization.lower().startswith("basic "):
             name, password = _basic(authorization)
             return self.login(name, password, "default")
@@ -68,7 +68,7 @@ class Authentication:
         return self.party() or User()
 
     def party(self) -> User | None:
-        """Before 3.0 everybody is an administrator while there is none."""
+        """Admin party: before 3.0, everyone is an administrator until one is configured."""
         if self.config.section("admins"):
             return None
         return User(None, ("_admin",), "party")
@@ -101,7 +101,7 @@ class Authentication:
         return User(user, ("_admin",), "cookie")
 
     def _sign(self, name: str, content: str) -> bytes:
-        """The signature depends on the secret and on the salt: a cookie is good on all nodes that share both."""
+        """Sign with the secret and the salt, so that a cookie is valid on all nodes that share both."""
         stored = HASH.fullmatch(self.config.get("admins", name))
         key = self.config.get(self.section, "secret") + (stored["salt"] if stored else secrets.token_hex(16))
         return hmac.new(key.encode(), content.encode(), hashlib.sha256).digest()

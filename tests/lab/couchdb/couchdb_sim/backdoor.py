@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The node-local API, as /_node/{node} passes it on and as port 5986 of 2.x serves it: files as this node has them.
+"""The node-local API behind /_node/{node} and port 5986 of 2.x.
 
-It knows nothing of the cluster, and maintenance mode does not concern it.
+It serves this node's files and ignores the cluster and maintenance mode.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def respond(node: Node, method: str, parts: list[str], query: Mapping[str, str], body: str) -> tuple[int, Any]:
-    """The status and the body of an answer."""
+    """The status and the body of a response."""
     try:
         return _Backdoor(node, method, query, body).answer(parts)
     except CouchError as error:
@@ -62,7 +62,7 @@ class _Backdoor:
         return {**row, "doc": doc} if self._query.get("include_docs") == "true" else row
 
     def _changes(self, file: ShardFile) -> dict[str, Any]:
-        """The feed, oldest change first or with the newest first. Its sequences are the plain numbers of this copy."""
+        """Return the changes feed in either order. Sequences are this replica's plain numbers."""
         descending = self._query.get("descending") == "true"
         found = file.changes(0 if descending else int(self._query.get("since", "0")))
         chosen = (found[::-1] if descending else found)[: int(self._query.get("limit", len(found)))]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clustered HTTP API but for what belongs to a database."""
+"""The clustered HTTP API, except for database endpoints."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ TIMEOUT = 60
 
 
 class Chttpd:
-    """Answers requests on the clustered port of one node."""
+    """Handles requests on the clustered port of one node."""
 
     def __init__(self, node: Node) -> None:
         self._node = node
@@ -104,7 +104,7 @@ class Chttpd:
         return Response(answer, headers={"Set-Cookie": self._node.auth.cookie(name)})
 
     def _all_dbs(self, request: Request) -> Response:
-        """The list is a database of this node alone, which in maintenance does not serve it."""
+        """List the databases from the local _dbs, which is unavailable in maintenance mode."""
         _only(request, "GET")
         if self._node.maintenance == "true":
             raise in_maintenance(self._node.name)
@@ -116,7 +116,7 @@ class Chttpd:
         return Response({"all_nodes": self._node.connected(), "cluster_nodes": sorted(self._node.members())})
 
     def _active_tasks(self, request: Request) -> Response:
-        """Internal replication is no task, and the stand-in has no others."""
+        """Return no tasks: internal replication is not listed, and the simulator has no others."""
         _only(request, "GET")
         return Response([])
 
@@ -133,7 +133,7 @@ class Chttpd:
         return Response(self._call(name, "system"))
 
     def _call(self, name: str, function: str, *arguments: Any) -> Any:
-        """Ask one node, which may be this one."""
+        """Call a node, which may be this one."""
         if name not in self._node.distribution.seen:
             raise not_found(f"no such node: {name}")
         try:

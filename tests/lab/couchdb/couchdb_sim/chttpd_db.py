@@ -24,7 +24,7 @@ ACCESS = "You are not authorized to access this db."
 
 
 class DatabaseRequests:
-    """Answers what is asked of databases."""
+    """Handles database requests."""
 
     def __init__(self, node: Node) -> None:
         self._node = node
@@ -41,7 +41,7 @@ class DatabaseRequests:
         return _Requests(self._node, database, security).respond(request, name, rest)
 
     def _authorize(self, request: Request, security: dict[str, Any]) -> None:
-        """Only server administrators are known, so that everybody else needs a database that is open to all."""
+        """Only server administrators exist, so other clients need a public database."""
         members = security.get("members", {})
         if not request.user.is_admin and (members.get("names") or members.get("roles")):
             raise unauthorized(ACCESS)
@@ -70,7 +70,7 @@ class DatabaseRequests:
 
 
 class _Requests:
-    """Answers what is asked of one database that exists and that the client may read."""
+    """Handles authorized requests for one existing database."""
 
     def __init__(self, node: Node, database: Database, security: dict[str, Any]) -> None:
         self._node, self._database, self._security = node, database, security
@@ -201,7 +201,7 @@ class _Requests:
         rows = []
         for number, change in enumerate(feed.changes):
             at[change.range] = change.position
-            # Counted from the end of what was asked for, which without a limit is a round number.
+            # Counted from the end of the requested range, which is a round number without a limit.
             is_shown = ((limit or 0) - number) % interval == 0
             rows.append(to_json(_change_row(sequences.pack(at) if is_shown else None, change, request)))
         tail = f'"last_seq":{to_json(sequences.pack(feed.end))},"pending":{feed.pending}}}\n'
@@ -266,7 +266,7 @@ class _Requests:
 
 
 def database_info(database: Database, name: str) -> dict[str, Any]:
-    """What all ranges together are, as one copy of each tells it."""
+    """Aggregate the information from one replica of each range."""
     parts = database.info()
     infos = [info for _holder, info in parts.values()]
     positions = {range_: Position(holder, info["uuid"], info["update_seq"]) for range_, (holder, info) in parts.items()}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters for tests: nodes on 127.0.0.11, .12, ..., each a process with a home of its own."""
+"""Test clusters on 127.0.0.11, .12, ..., with one process and home directory per node."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from typing import Any
 
 PACKAGES = Path(__file__).resolve().parent.parent
 ADMIN, PASSWORD = "admin", "secret"
-# PASSWORD as every release understands it.
+# PASSWORD in a format that every version accepts.
 HASH = "-pbkdf2-bc7a18aea838c71cf5edda50ae04040c1badbc80,5f1c2b6d0a7e4b3c9d8e7f6a5b4c3d2e,10"
 COOKIE = "monster"
 PATIENCE = 120.0
@@ -40,12 +40,12 @@ CLOUDANT: Settings = {
 
 
 class ClusterError(Exception):
-    """A cluster did not come to do what was waited for."""
+    """A cluster did not reach the expected state."""
 
 
 @dataclass(frozen=True)
 class Answer:
-    """What a node answered; the body is None where there is no JSON."""
+    """A node's response. The body is None if it is not JSON."""
 
     status: int
     body: Any
@@ -80,7 +80,7 @@ class Member:
         return (self.home / "couchdb.log").read_text(encoding="utf-8")
 
     def start(self) -> None:
-        """Start the node and wait until it answers."""
+        """Start the node and wait until it responds."""
         self.launch()
         self.wait_until_up()
 
@@ -99,14 +99,14 @@ class Member:
         self._end(signal.SIGTERM)
 
     def kill(self) -> None:
-        """End the node without a chance to do anything."""
+        """Kill the node with SIGKILL."""
         self._end(signal.SIGKILL)
 
     def set_cookie(self, cookie: str) -> None:
         self._write_vm_args(self.name, cookie)
 
     def set_name(self, name: str) -> None:
-        """Give the node another name; the host in it should stay the same."""
+        """Rename the node. The host part should stay the same."""
         self._write_vm_args(name, COOKIE)
         self.name = name
 
@@ -127,7 +127,7 @@ class Member:
         headers: Mapping[str, str] | None = None,
         backdoor: bool = False,
     ) -> Answer:
-        """Ask over HTTP; a body is sent as JSON, unless it is bytes."""
+        """Send an HTTP request. The body is encoded as JSON unless it is bytes."""
         sent = {"Content-Type": "application/json", **(headers or {})}
         if auth and not backdoor:
             sent["Authorization"] = "Basic " + base64.b64encode(":".join(auth).encode()).decode()
@@ -142,7 +142,7 @@ class Member:
         return Answer(response.status, json.loads(text) if text else None, dict(response.headers))
 
     def get(self, path: str) -> Any:
-        """The body of an answer that must be 200."""
+        """The body of a response that must be 200."""
         answer = self.request("GET", path)
         if answer.status != 200:
             raise ClusterError(f"GET {path} on {self.name} answered {answer.status}: {answer.body}")
@@ -210,14 +210,14 @@ class Cluster:
         self.wait_until_joined()
 
     def remove(self) -> None:
-        """Kill what runs, and remove all files."""
+        """Kill all nodes and remove their files."""
         for member in self.members:
             if member.running:
                 member.kill()
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def wait_until_joined(self) -> None:
-        """Wait until every running node is connected to all, and they are the members."""
+        """Wait until all running nodes are connected and are members."""
         running = [member for member in self.members if member.running]
         names = sorted(member.name for member in running)
 
@@ -229,7 +229,7 @@ class Cluster:
 
 
 def wait_for(condition: Callable[[], bool], complaint: str, detail: Callable[[], str] = str) -> None:
-    """Wait until something is so, for a while."""
+    """Wait for a condition, with a timeout."""
     deadline = time.monotonic() + PATIENCE
     while not condition():
         if time.monotonic() > deadline:

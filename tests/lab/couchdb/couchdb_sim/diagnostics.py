@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The checks of weatherreport, as a node runs them on itself: what they find, and at which level they say it."""
+"""The weatherreport checks that a node runs on itself, with their levels."""
 
 from __future__ import annotations
 
@@ -74,8 +74,8 @@ def _nodes_connected(node: Node) -> Iterator[Message]:
 
 
 def _safe_to_rebuild(node: Node) -> Iterator[Message]:
-    none = _in_danger(node, 1)
-    one = [shard for shard in _in_danger(node, 2) if shard not in none]
+    none = _under_replicated(node, 1)
+    one = [shard for shard in _under_replicated(node, 2) if shard not in none]
     if none:
         yield "crit", f"Rebuilding this node will leave the following shard with NO live copies: {', '.join(none)}"
     else:
@@ -86,8 +86,8 @@ def _safe_to_rebuild(node: Node) -> Iterator[Message]:
         yield "info", "This node can be rebuilt without causing any shards to become N=1"
 
 
-def _in_danger(node: Node, threshold: int) -> list[str]:
-    """Each copy of the shards that have no more than so many; a node in maintenance does not count for one of them."""
+def _under_replicated(node: Node, threshold: int) -> list[str]:
+    """Find the shards with at most the given number of replicas, not counting nodes in maintenance mode."""
     limit = threshold - 1 if node.maintenance == "true" else threshold
     few = {(database, range_) for database, range_, _kind, copies in _missing_copies(node) if copies <= limit}
     return [
@@ -99,9 +99,9 @@ def _in_danger(node: Node, threshold: int) -> list[str]:
 
 
 def _missing_copies(node: Node) -> list[tuple[str, str, str, int]]:
-    """Of each range with too few copies the database, the range, what the copies lack, and how many there are.
+    """Return the database, range, missing property and replica count of each under-replicated range.
 
-    A copy is safe while its node is connected, and live while that node is not in maintenance either.
+    A replica is safe while its node is connected, and live if that node is also not in maintenance mode.
     """
     wanted = int(node.config.get("cluster", "n", "3"))
     safe = node.connected()

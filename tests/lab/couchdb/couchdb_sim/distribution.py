@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How nodes talk to each other: TCP instead of Erlang's distribution, with its rule that the cookies must be equal.
+"""Replaces Erlang distribution with plain TCP, keeping the rule that cookies must match.
 
-Each node dials the others and asks over its own connections; it is connected to a node while that one answers.
+Each node opens its own connections to the others. A peer counts as connected while it responds.
 """
 
 from __future__ import annotations
@@ -68,14 +68,14 @@ class Distribution:
             return sorted(self._links)
 
     def dial(self, nodes: Iterable[str]) -> None:
-        """Connect to those of the nodes that answer; the others are tried again later."""
+        """Connect to the reachable nodes. The others are retried later."""
         for node in nodes:
             self.seen.add(node)
             if node != self.name and node not in self._links:
                 self._dial(node)
 
     def call(self, node: str, function: str, *arguments: Any) -> Future[Any]:
-        """Ask a node; the answer comes when it comes, NodeDown where there is no connection or it breaks."""
+        """Call a node asynchronously. The call fails with NodeDown if the connection is missing or breaks."""
         if node == self.name:
             return _done(self._handler, function, list(arguments))
         with self._lock:
@@ -91,7 +91,7 @@ class Distribution:
             connection = socket.create_connection((node.split("@")[1], self._port), timeout=DIAL_TIMEOUT)
         except OSError:
             return
-        if not _introduce(connection, self.name, node, self._cookie):
+        if not _handshake(connection, self.name, node, self._cookie):
             connection.close()
             return
         link = _Link(node, connection, self._lost)
@@ -118,7 +118,7 @@ class Distribution:
         self.events[node] = [[moment, event], *self.events.get(node, [])][:10]
 
     def _connect(self) -> None:
-        """Look for the members that are not there, again and again: one that cannot be reached may take its time."""
+        """Keep reconnecting to missing members. Attempts on an unreachable one can be slow."""
         while not self._stopped.is_set():
             self.dial(self.members())
             self._stopped.wait(RECONNECT_SECONDS)
@@ -132,7 +132,7 @@ class Distribution:
             threading.Thread(target=self._serve, args=(connection,), daemon=True).start()
 
     def _serve(self, connection: socket.socket) -> None:
-        """Answer a node that dialed, for as long as the connection lasts."""
+        """Serve an incoming connection until it closes."""
         with connection, contextlib.suppress(OSError, ValueError):
             connection.settimeout(DIAL_TIMEOUT)
             node = self._admit(connection)
@@ -156,7 +156,7 @@ class Distribution:
             return ["error", f"{type(error).__name__}: {error}"]
 
     def _admit(self, connection: socket.socket) -> str | None:
-        """Let a node in that knows this one's name and cookie; a hidden one has no name here."""
+        """Accept a peer that knows this node's name and cookie. Hidden nodes have no name."""
         challenge = secrets.token_hex(16)
         _send(connection, challenge)
         node, wanted, proof, asked = _receive(connection)
@@ -167,7 +167,7 @@ class Distribution:
 
 
 class _Link:
-    """A connection to another node, over which many questions may be open at once."""
+    """A connection to another node that multiplexes calls."""
 
     def __init__(self, node: str, connection: socket.socket, lost: Callable[[_Link], None]) -> None:
         self.node, self._connection, self._lost = node, connection, lost
@@ -215,15 +215,15 @@ class _Link:
             future.set_exception(RuntimeError(f"{self.node}: {value}"))
 
 
-def ask_hidden(node: str, cookie: str, port: int, function: str, *arguments: Any) -> Future[Any]:
-    """Ask a node one thing without becoming known to its cluster."""
+def call_hidden(node: str, cookie: str, port: int, function: str, *arguments: Any) -> Future[Any]:
+    """Make one call as a hidden node, without joining the cluster."""
     failed: Future[Any] = Future()
     failed.set_exception(NodeDown(node))
     try:
         connection = socket.create_connection((node.split("@")[1], port), timeout=DIAL_TIMEOUT)
     except OSError:
         return failed
-    if not _introduce(connection, "", node, cookie):
+    if not _handshake(connection, "", node, cookie):
         connection.close()
         return failed
     link = _Link(node, connection, lambda link: None)
@@ -231,11 +231,11 @@ def ask_hidden(node: str, cookie: str, port: int, function: str, *arguments: Any
     return link.ask(function, list(arguments))
 
 
-# The handshake of Erlang in short: each side proves that it has the cookie, and the cookie itself never travels.
+# A simplified Erlang handshake: challenge and response, so that the cookie is never sent.
 
 
-def _introduce(connection: socket.socket, name: str, node: str, cookie: str) -> bool:
-    """Say who this is; returns whether the node that was dialed is the right one and has the cookie."""
+def _handshake(connection: socket.socket, name: str, node: str, cookie: str) -> bool:
+    """Perform the handshake. Return whether the peer has the expected name and cookie."""
     challenge = secrets.token_hex(16)
     try:
         asked = _receive(connection)
@@ -261,7 +261,7 @@ def _done(handler: Handler, function: str, arguments: list[Any]) -> Future[Any]:
 
 
 def _keep_alive(connection: socket.socket) -> None:
-    """Have the system notice a node that is gone without a word, as Erlang's ticks do."""
+    """Detect dead peers with TCP keepalive, in place of Erlang's ticks."""
     connection.settimeout(None)
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     for option, value in ((socket.TCP_KEEPIDLE, 5), (socket.TCP_KEEPINTVL, 5), (socket.TCP_KEEPCNT, 3)):

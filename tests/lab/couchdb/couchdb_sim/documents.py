@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Documents with as much of a revision tree as a copy needs: its leaves, each with the revisions that led to it."""
+"""Documents with a minimal revision tree: the leaves and their ancestors."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from typing import Any
 from couchdb_sim.errors import CouchError, bad_request, conflict
 
 REVISION = re.compile(r"(\d+)-(.+)")
-# Fields that say something of the update and are no part of the body.
+# Update metadata, which is not part of the body.
 CONTROL = ("_id", "_rev", "_revisions", "_deleted", "_conflicts", "_deleted_conflicts", "_revs_info", "_local_seq")
 
 
 @dataclass(frozen=True)
 class Leaf:
-    """One leaf revision: its generation, the revisions from it back to the first known, and what it holds."""
+    """A leaf revision: its generation, known ancestors and body."""
 
     generation: int
     path: tuple[str, ...]
@@ -37,7 +37,7 @@ class Leaf:
 
     @property
     def rank(self) -> tuple[bool, int, str]:
-        """What decides which leaf wins."""
+        """The sort key that selects the winning leaf."""
         return not self.deleted, self.generation, self.path[0]
 
     def descends_from(self, revision: tuple[int, str]) -> bool:
@@ -82,7 +82,7 @@ class Document:
 
     @property
     def state(self) -> tuple[tuple[str, bool], ...]:
-        """What two copies of a document have to agree on."""
+        """The state on which two replicas must agree."""
         return tuple((leaf.rev, leaf.deleted) for leaf in self.leaves)
 
     def leaf(self, revision: tuple[int, str]) -> Leaf | None:
@@ -92,7 +92,7 @@ class Document:
         return any(leaf.descends_from(revision) for leaf in self.leaves)
 
     def merge(self, leaf: Leaf) -> Document:
-        """The document with one more leaf, which takes the place of the leaves that it descends from."""
+        """Return the document with a new leaf, which replaces its ancestors."""
         if self.knows(leaf.key):
             return self
         return Document.of(self.id, [*(old for old in self.leaves if not leaf.descends_from(old.key)), leaf])
@@ -100,7 +100,7 @@ class Document:
 
 @dataclass(frozen=True)
 class Update:
-    """What a client wants: an edit of the revision `parent`, or, as replicated, the leaf at the end of `path`."""
+    """A client's edit of the revision `parent`, or a replicated leaf at the end of `path`."""
 
     id: str
     deleted: bool
@@ -125,7 +125,7 @@ class Update:
         return Leaf(self.path[0], self.path[1], self.deleted, self.body)
 
     def edit(self, document: Document | None) -> Document:
-        """The document after this edit; a conflict where it does not follow a leaf."""
+        """Return the edited document. An edit that does not extend a leaf is a conflict."""
         base = self._base(document)
         if base:
             leaf = base.child(self.deleted, self.body)
@@ -134,7 +134,7 @@ class Update:
         return document.merge(leaf) if document else Document(self.id, (leaf,))
 
     def _base(self, document: Document | None) -> Leaf | None:
-        """The leaf to follow: the one named, or that of a deleted document, which a new one follows."""
+        """Return the leaf to extend: the named one, or the tombstone of a deleted document."""
         if self.parent:
             leaf = document.leaf(self.parent) if document else None
         elif document is None:

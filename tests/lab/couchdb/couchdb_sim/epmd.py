@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stand-in for epmd, Erlang's name server: the first node starts it, and it stays when the server stops.
+"""Simulates epmd, Erlang's name server. The first node starts it, and it outlives the server.
 
-It speaks so much of epmd's protocol that `epmd -names` works: nodes register, and the names of those that live are told.
+It implements only registration and `epmd -names`.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class _Connection(socketserver.StreamRequestHandler):
             self._register(request)
 
     def _register(self, request: bytes) -> None:
-        """Know a node for as long as it keeps the connection."""
+        """Register a node until its connection closes."""
         port, length = struct.unpack(">H6xH", request[1:11])
         name = request[11 : 11 + length].decode()
         self.server.names[name] = port
@@ -55,7 +55,7 @@ class _Connection(socketserver.StreamRequestHandler):
 
 
 def ensure_running(port: int) -> None:
-    """Start the daemon, in a session of its own, unless something serves the port."""
+    """Start the daemon in a new session, unless the port is in use."""
     if _answers(port):
         return
     subprocess.Popen(
@@ -73,7 +73,7 @@ def ensure_running(port: int) -> None:
 
 
 def register(port: int, node: str, dist_port: int) -> None:
-    """Tell the daemon of a node, which is known until its process ends."""
+    """Register a node with the daemon for the life of this process."""
     name = node.split("@")[0].encode()
     request = struct.pack(">BHBBHHH", REGISTER, dist_port, 77, 0, 6, 5, len(name)) + name + b"\0\0"
     connection = socket.create_connection(("127.0.0.1", port), timeout=5)
@@ -86,7 +86,7 @@ _registrations: list[socket.socket] = []
 
 
 def names(port: int) -> dict[str, int]:
-    """The names that the daemon knows, and their ports."""
+    """Return the registered names and ports."""
     with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:
         connection.sendall(struct.pack(">HB", 1, NAMES))
         content = connection.makefile("rb").read()
@@ -103,12 +103,12 @@ def _answers(port: int) -> bool:
 
 
 def main() -> None:
-    """Be the daemon, under its name."""
+    """Run the daemon under the process name epmd."""
     parser = argparse.ArgumentParser(prog="epmd")
     parser.add_argument("-port", type=int, default=4369)
     address = "0.0.0.0", parser.parse_args().port
     ctypes.CDLL(None).prctl(SET_NAME, b"epmd", 0, 0, 0)
-    # Two nodes that start at once start two; the one that gets the port stays.
+    # Nodes that start together each start a daemon. The one that binds the port survives.
     with contextlib.suppress(OSError), _Registry(address) as registry:
         registry.serve_forever()
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Errors as HTTP gives them: a status, the name of the error and a reason."""
+"""HTTP errors: a status, an error name and a reason."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 
 class CouchError(Exception):
-    """Anything that ends in an answer that is not the one that was asked for."""
+    """An error that becomes an HTTP response."""
 
     def __init__(self, status: int, error: str, reason: str, *, with_reference: bool = False) -> None:
         super().__init__(status, error, reason, with_reference)
@@ -25,11 +25,11 @@ class CouchError(Exception):
 
 
 class NodeDown(Exception):
-    """A node that this one is not connected to was asked."""
+    """The called node is not connected."""
 
 
 class MaintenanceMode(Exception):
-    """A copy on a node in maintenance was asked to take part in a clustered request."""
+    """A clustered request reached a replica in maintenance mode."""
 
 
 def bad_request(reason: str) -> CouchError:

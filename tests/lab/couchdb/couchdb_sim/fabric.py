@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The coordinator of clustered requests: which copies are asked, and how many must agree."""
+"""Coordinates clustered requests: selects replicas and enforces quorums."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ TIMEOUT = 60
 
 @dataclass(frozen=True)
 class Change:
-    """One row of a feed: where in which range it stands, and the document that changed."""
+    """One row of a changes feed: the range, position and document."""
 
     range: str
     position: Position
@@ -34,7 +34,7 @@ class Change:
 
 @dataclass(frozen=True)
 class Feed:
-    """A part of the changes of a database: where it begins and ends, and how many changes follow."""
+    """A page of a changes feed: its start, end and number of pending changes."""
 
     begin: dict[str, Position]
     changes: list[Change]
@@ -43,7 +43,7 @@ class Feed:
 
 
 class Database:
-    """A database as its cluster sees it, from the node that coordinates."""
+    """A clustered database, seen from the coordinating node."""
 
     def __init__(self, node: Node, name: str) -> None:
         self.name = name
@@ -51,7 +51,7 @@ class Database:
         self.map = node.shard_map(name)
 
     def security(self) -> dict[str, Any] | None:
-        """The security object of the first copy that can be opened, this node's own first."""
+        """The security object of the first replica that can be opened, this node's own first."""
         copies = sorted(self.map.copies(), key=lambda copy: (copy[1] != self._node.name, copy))
         for range_, holder in copies:
             try:
@@ -62,17 +62,17 @@ class Database:
         raise no_shards()
 
     def set_security(self, security: dict[str, Any]) -> None:
-        """A majority of the copies must take it."""
+        """Set the security object on a majority of the replicas."""
         answers = [self._ask(range_, holder, "set_security", security) for range_, holder in self.map.copies()]
         if len(list(_results(answers))) <= len(answers) // 2:
             raise CouchError(500, "error", "no_majority")
 
     def info(self) -> dict[str, tuple[str, dict[str, Any]]]:
-        """Of each range the copy that was asked, and what it says of itself."""
+        """Return one replica of each range with its information."""
         return self._of_one_copy("db_info")
 
     def all_docs(self, start: str, end: str) -> tuple[int, list[tuple[str, Leaf]]]:
-        """The number of all documents, and those in a range of ids, as one copy of each range has them."""
+        """Return the total document count and the documents in an id range, from one replica per shard range."""
         parts = [part for _holder, part in self._of_one_copy("all_docs", start, end).values()]
         rows = sorted(
             ((doc_id, Leaf.unpack(leaf)) for _count, found in parts for doc_id, leaf in found), key=_first_item
@@ -80,7 +80,7 @@ class Database:
         return sum(count for count, _found in parts), rows
 
     def changes(self, since: Mapping[str, Position], limit: int) -> Feed:
-        """The changes after a position, as one copy of each range has them."""
+        """Return the changes after a position, from one replica per range."""
         begin, end, pending = {}, {}, 0
         changes: list[Change] = []
         for range_ in self.map.by_range:
@@ -95,7 +95,7 @@ class Database:
         return Feed(begin, changes, end, pending)
 
     def document(self, doc_id: str, r: int | None = None) -> Document | None:
-        """The document that as many copies as the quorum agree on; where they differ, those that lag are repaired."""
+        """Read a document with a quorum, and repair outdated replicas."""
         range_ = self.map.range_of(doc_id)
         answers = {holder: self._ask(range_, holder, "document", doc_id) for holder in self.map.by_range[range_]}
         wanted = min(r or self.map.quorum, self.map.n)
@@ -120,12 +120,12 @@ class Database:
         return sorted(found, key=itemgetter("_id"))
 
     def edit(self, updates: Sequence[Update], w: int | None = None) -> Outcome:
-        """Have all copies do the edits; each edit is done when as many as the quorum did the same."""
+        """Apply edits to all replicas. An edit succeeds when a quorum agrees."""
         answers = self._to_all_copies("edit", updates, [update.pack() for update in updates])
         return self._gather(answers, len(updates), w or self.map.quorum)
 
     def take(self, updates: Sequence[Update], w: int | None = None) -> Outcome:
-        """Have all copies take revisions over as they are."""
+        """Store replicated revisions on all replicas."""
         answers = self._to_all_copies("take", updates, [[update.id, *update.leaf().pack()] for update in updates])
         return self._gather(answers, len(updates), w or self.map.quorum)
 
@@ -133,12 +133,12 @@ class Database:
         return self._node.distribution.call(holder, function, self.map.shard(range_), *arguments)
 
     def _holders(self, range_: str) -> list[str]:
-        """Those that are up of the nodes with a copy, this one first."""
+        """Return the live nodes that have a replica, this one first."""
         holders = [holder for holder in sorted(self.map.by_range[range_]) if self._node.is_connected(holder)]
         return sorted(holders, key=lambda holder: holder != self._node.name)
 
     def _first(self, range_: str, function: str, *arguments: Any) -> tuple[str, Any]:
-        """The first holder that serves, and its answer."""
+        """Return the first replica that responds, and its response."""
         failure = no_progress()
         for holder in self._holders(range_):
             try:
@@ -153,7 +153,7 @@ class Database:
         return {range_: self._first(range_, function, *arguments) for range_ in self.map.by_range}
 
     def _repair(self, range_: str, doc_id: str, found: dict[str, Document]) -> Document:
-        """All leaves that the copies know together, which those that lack some are given."""
+        """Merge the leaves of all replicas and send them to those that lack some."""
         merged = Document(doc_id, ())
         for document in found.values():
             for leaf in document.leaves:
@@ -167,14 +167,14 @@ class Database:
     def _to_all_copies(
         self, function: str, updates: Sequence[Update], packed: Sequence[Any]
     ) -> list[tuple[list[int], Future[Any]]]:
-        """Ask the copies of all ranges concerned; returns which of the updates each answer is about."""
+        """Call all replicas of the affected ranges. Return the updates that each response covers."""
         by_range: dict[str, list[int]] = {}
         for index, update in enumerate(updates):
             by_range.setdefault(self.map.range_of(update.id), []).append(index)
         return [
             (indexes, self._ask(range_, holder, function, [packed[index] for index in indexes]))
             for range_, indexes in by_range.items()
-            # The others first: this node's own copy is written while they are at work.
+            # Remote nodes first, so that they work while the local replica is written.
             for holder in sorted(self.map.by_range[range_], key=lambda holder: holder == self._node.name)
         ]
 
@@ -188,7 +188,7 @@ class Database:
             for future in done:
                 indexes = waiting.pop(future)
                 for result in _results([future]):
-                    # Revisions that were taken over are not answered one by one.
+                    # Replicated revisions get no individual results.
                     told = result or [["ok", ""]] * len(indexes)
                     for position, index in enumerate(indexes):
                         replies[index].append(tuple(told[position]))
@@ -214,19 +214,19 @@ def create(node: Node, name: str, q: int, n: int) -> bool:
     call = node.distribution.call
     made = [call(holder, "create_shard", shard_map.shard(range_)) for range_, holder in shard_map.copies()]
     wait(made, TIMEOUT)
-    return _tell_members(node, name, shard_map.document())
+    return _notify_members(node, name, shard_map.document())
 
 
 def delete(node: Node, name: str) -> bool:
-    """Delete a database; returns whether a majority of the members know."""
+    """Delete a database. Return whether a majority of the members confirmed it."""
     shard_map = node.shard_map(name)
-    known = _tell_members(node, name, None)
+    known = _notify_members(node, name, None)
     call = node.distribution.call
     wait([call(holder, "delete_shard", shard_map.shard(range_)) for range_, holder in shard_map.copies()], TIMEOUT)
     return known
 
 
-def _tell_members(node: Node, name: str, body: dict[str, Any] | None) -> bool:
+def _notify_members(node: Node, name: str, body: dict[str, Any] | None) -> bool:
     members = node.members()
     answers = [node.distribution.call(member, "write_shard_map", name, body) for member in members]
     return len(list(_results(answers))) > len(members) // 2
@@ -237,7 +237,7 @@ def _first_item(row: tuple[str, Any]) -> str:
 
 
 def _results(answers: Iterable[Future[Any]]) -> Iterator[Any]:
-    """The answers of those that answered."""
+    """Return the responses of the successful calls."""
     for answer in answers:
         try:
             result = answer.result(TIMEOUT)
@@ -259,7 +259,7 @@ def _as_completed(answers: dict[str, Future[Any]]) -> Iterator[tuple[str, Any]]:
 
 
 def _quorum(replies: list[tuple[Any, ...]], w: int) -> tuple[Any, ...] | None:
-    """The answer that enough copies gave alike."""
+    """Return the response on which a quorum agrees."""
     good = Counter(reply for reply in replies if reply[0] == "ok")
     return next((reply for reply, votes in good.items() if votes >= w), None)
 

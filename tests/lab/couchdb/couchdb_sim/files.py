@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The database files of a node: those of shards and those that only this node has."""
+"""A node's shard files and node-local databases."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 DIST_PORT = 9100
 ALONE = "nonode@nohost"
-"""What Erlang calls a node without a name."""
+"""Erlang's name for an unnamed node."""
 SECTION = re.compile(r"\[(.+)\]\s*$")
 
 
@@ -26,7 +26,7 @@ def chain(etc: Path) -> list[Path]:
 
 
 class Config:
-    """The settings in force. Changes go to the last file unless they are for the memory only."""
+    """The effective settings. Persistent changes go to the last file."""
 
     def __init__(self, files: list[Path]) -> None:
         if not files:
@@ -44,7 +44,7 @@ class Config:
         return self.find(section, key) or default
 
     def find(self, section: str, key: str) -> str | None:
-        """The value, or None where it is not set."""
+        """The value, or None if it is not set."""
         with self._lock:
             return self._values.get(section, {}).get(key)
 
@@ -57,7 +57,7 @@ class Config:
             return {name: dict(values) for name, values in self._values.items() if values}
 
     def set(self, section: str, key: str, value: str, persist: bool = True) -> None:
-        """Raises OSError where the file cannot be written. The value is in force all the same."""
+        """Set a value. If the file cannot be written, raise OSError; the value still takes effect."""
         with self._lock:
             self._values.setdefault(section, {})[key] = value
             if persist:
@@ -71,7 +71,7 @@ class Config:
                 self._write(self.files[-1], section, key, None)
 
     def rewrite(self, section: str, key: str, value: str) -> None:
-        """Change a setting in the file in which it stands."""
+        """Change a setting in the file that defines it."""
         with self._lock:
             self._values[section][key] = value
             self._write(self._origin.get((section, key), self.files[-1]), section, key, value)
@@ -101,9 +101,9 @@ def _setting(line: str) -> tuple[str, str] | None:
 
 
 def _with_setting(lines: list[str], section: str, key: str, value: str | None) -> list[str]:
-    """The lines of a file with one setting changed, added or, where the value is None, removed.
+    """Return the lines with one setting changed, added or, if the value is None, removed.
 
-    Only the first section of the name is looked at (config_writer.erl), though all of them are read.
+    As in config_writer.erl, only the first section of that name is edited, although all are read.
     """
     new = [] if value is None else [f"{key} = {value}"]
     headers = {number: match.group(1) for number, line in enumerate(lines) if (match := SECTION.match(line))}
@@ -119,7 +119,7 @@ def _with_setting(lines: list[str], section: str, key: str, value: str | None) -
 
 @dataclass(frozen=True)
 class VmArgs:
-    """How the node is called and how it talks to others, as vm.args says it."""
+    """The node's name and distribution settings from vm.args."""
 
     name: str
     cookie: str

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node: its configuration, its files, its connections to the other members, and what it answers them."""
+"""One node: its configuration, files, connections and services."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from couchdb_sim.shardmap import ShardMap, database_of
 
 
 class Node:
-    """Everything that the parts of a node share."""
+    """State shared by a node's components."""
 
     def __init__(self, home: Path) -> None:
         self.home = home
@@ -37,7 +37,7 @@ class Node:
         self.nodes_database = self.config.get("mem3", "nodes_db", "_nodes")
         self.shards_database = self.config.get("mem3", "shards_db", "_dbs")
         self._join_members()
-        # Cloudant Local's databases belong to an account, of which clients see nothing.
+        # Cloudant Local's databases belong to an account that is hidden from clients.
         self.account = self.config.get("sim", "account")
         address = self.config.get("sim", "dist_address", "0.0.0.0"), self.vm_args.dist_port
         self.services = Services(self)
@@ -90,13 +90,13 @@ class Node:
         return [self.shard_map(database) for database in self.databases()]
 
     def create_shards(self) -> None:
-        """Create the files that the maps of databases give to this node and that it does not have."""
+        """Create the missing shard files that the shard maps assign to this node."""
         for shard_map in self.shard_maps():
             for shard in shard_map.held_by(self.name):
                 self.files.open(shard, create=True)
 
     def copies_of(self, shard: str) -> list[str]:
-        """The nodes with a copy of a shard; nobody has one any more where its database was deleted."""
+        """Return the nodes with a replica of a shard, or none if its database was deleted."""
         try:
             by_range = self.shard_map(database_of(shard)).by_range
         except CouchError:
@@ -112,7 +112,7 @@ class Node:
             self.config.set("couchdb", "uuid", uuid.uuid4().hex)
 
     def _join_members(self) -> None:
-        """A node whose name is not among the members adds it, which is how a changed name becomes a further member."""
+        """Add this node's name to the members if it is missing. A renamed node therefore becomes an extra member."""
         self.files.open(self.shards_database, create=True)
         if self.name not in self.members():
             self.files.open(self.nodes_database).edit([Update(self.name, False, {})])

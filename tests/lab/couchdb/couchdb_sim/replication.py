@@ -1,10 +1,10 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Internal replication: the background jobs by which the copies of a shard come to hold the same.
+"""Internal replication: the background jobs that synchronize a shard's replicas.
 
-A job pushes one shard to one node, a batch of changes at a time. How far a pair of copies has come is kept on both sides
-in a `_local/shard-sync-` document. Only jobs that had a batch know how much is pending, and only they are counted.
+A job pushes one shard to one node in batches. Both sides store the checkpoint in a `_local/shard-sync-` document. A job
+knows its backlog, and is counted, only after its first batch.
 """
 
 from __future__ import annotations
@@ -36,14 +36,14 @@ CALL_TIMEOUT = 60
 
 @dataclass
 class Job:
-    """A push that waits, from some time on and with so much known to be pending."""
+    """A queued push, with its start time and known backlog."""
 
     due: float
     pending: int | None = None
 
 
 class InternalReplication:
-    """The jobs of one node, and the thread that does them one after the other."""
+    """A node's job queue and the thread that runs it."""
 
     def __init__(self, node: Node) -> None:
         self._node = node
@@ -62,7 +62,7 @@ class InternalReplication:
             return sum(job.pending or 0 for job in jobs)
 
     def push(self, shard: str, target: str, delay: float = 0.0) -> None:
-        """Have a shard pushed to a node; a job that is there already is brought forward."""
+        """Schedule a push of a shard to a node, or move an existing job forward."""
         if target == self._node.name:
             return
         due = time.monotonic() + delay
@@ -72,12 +72,12 @@ class InternalReplication:
             self._wake.notify()
 
     def push_now(self, shard: str, target: str) -> None:
-        """Have a shard pushed at once, whether or not its backlog was noticed."""
+        """Push a shard immediately, even if its backlog has not been detected."""
         self._held.pop((shard, target), None)
         self.push(shard, target)
 
     def updated(self, name: str) -> None:
-        """A database of this node has changed: push it to the other copies a little later."""
+        """A database of this node has changed: push it to the other replicas a little later."""
         delay = int(self._node.config.get("mem3", "sync_delay", "5000")) / 1000
         if name == self._node.nodes_database:
             self._node.distribution.dial(self._node.members())
@@ -90,7 +90,7 @@ class InternalReplication:
                 self.push(name, target, max(delay, held))
 
     def node_up(self, node: str) -> None:
-        """A node is back. Its backlog is noticed only after a while, and until then nobody knows of it."""
+        """Handle a reconnected node. Its backlog stays invisible until a delay has passed."""
         hold = float(self._node.config.get("sim", "sync_delay", "2"))
         for name in self._node.local_databases:
             self.push(name, self._next_node())
@@ -105,7 +105,7 @@ class InternalReplication:
             self._jobs = {key: job for key, job in self._jobs.items() if key[1] != node}
 
     def _next_node(self) -> str:
-        """The databases of the cluster itself go round in a ring of the members that are up."""
+        """Return the next live member in the ring that replicates the cluster's own databases."""
         members = [name for name in self._node.members() if self._node.is_connected(name)]
         here = members.index(self._node.name) if self._node.name in members else -1
         return members[(here + 1) % len(members)] if members else self._node.name
@@ -147,7 +147,7 @@ class InternalReplication:
         if found["security"] != source.security and shard.startswith("shards/"):
             self._sync_security(shard)
         checkpoint = found["id"]
-        # What the side knows that came less far, should one of the two writes have failed.
+        # Use the older checkpoint, in case one of the two writes failed.
         resume = min(source.local_document(checkpoint) or {}, found["doc"] or {}, key=lambda doc: doc.get("seq", 0))
         since = resume.get("seq", 0)
         if since >= source.update_seq:
@@ -172,7 +172,7 @@ class InternalReplication:
         return job.pending
 
     def _sync_security(self, shard: str) -> None:
-        """Give all copies of a database the security object that most of them have."""
+        """Give all replicas of a database the security object that most of them have."""
         database = database_of(shard)
         shard_map = self._node.shard_map(database)
         answers = {
@@ -201,7 +201,7 @@ def checkpoint_id(source_uuid: str, target_uuid: str) -> str:
 def save_checkpoint(
     target: ShardFile, node: str, checkpoint: str, entry: dict[str, Any], history: dict[str, Any]
 ) -> dict[str, Any]:
-    """Write on the target how far its source has come; the same body is then written on the source."""
+    """Write the checkpoint on the target. The source then stores the same body."""
     complete = {"target_node": node, "target_uuid": target.uuid, "target_seq": target.update_seq, **entry}
     body = {
         "seq": entry["source_seq"],
@@ -213,7 +213,7 @@ def save_checkpoint(
 
 
 def _add(entry: dict[str, Any], history: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    """The history with a new entry; of the older ones only so many are kept as there are powers of two between."""
+    """Add an entry to the history, and thin out older entries exponentially."""
     older = [
         old for old in history if old["source_seq"] < entry["source_seq"] and old["target_seq"] < entry["target_seq"]
     ]

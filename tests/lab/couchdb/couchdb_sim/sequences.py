@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sequences of a clustered feed: a number for people, and where the feed stands in one copy of each range."""
+"""Sequences of a clustered feed: a readable number, and a position in one replica of each range."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from couchdb_sim.errors import CouchError
 
 @dataclass(frozen=True)
 class Position:
-    """A sequence in one copy of a range."""
+    """A sequence in one replica of a range."""
 
     node: str = ""
     uuid: str = ""

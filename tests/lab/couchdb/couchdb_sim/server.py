@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HTTP/1.1 with connections that are kept: a request in, what a handler makes of it out."""
+"""An HTTP/1.1 server with keep-alive."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from couchdb_sim.errors import CouchError, bad_request
 
 @dataclass(frozen=True)
 class Request:
-    """What a client sent: the parts of the path decoded, so that one may hold a slash, names of headers in lower case."""
+    """A request, with decoded path segments (which may contain slashes) and lowercase header names."""
 
     method: str
     parts: list[str]
@@ -67,7 +67,7 @@ class Request:
 
 @dataclass(frozen=True)
 class Response:
-    """What is answered: a value that becomes JSON, or text that is sent as it is."""
+    """A response: a JSON value or literal text."""
 
     body: Any
     status: int = 200
@@ -86,7 +86,7 @@ def to_json(value: Any) -> str:
 
 
 def respond_or_refuse(respond: Respond, request: Request) -> Response:
-    """The answer, or the error as an answer."""
+    """Return the handler's response, converting errors to responses."""
     try:
         return respond(request)
     except CouchError as error:
@@ -108,7 +108,7 @@ class Server(ThreadingHTTPServer):
         super().__init__(address, _Handler)
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        """A client that went away is not worth a word."""
+        """Ignore client disconnects."""
         if not isinstance(sys.exc_info()[1], OSError):
             super().handle_error(request, client_address)
 
@@ -124,7 +124,7 @@ class _Handler(BaseHTTPRequestHandler):
         path, _mark, query = self.path.partition("?")
         length = int(self.headers.get("Content-Length") or 0)
         request = Request(
-            # HEAD is GET without the body of the answer.
+            # HEAD is GET without the body of the response.
             "GET" if self.command == "HEAD" else self.command,
             [unquote(part) for part in path.strip("/").split("/")],
             dict(parse_qsl(query, keep_blank_values=True)),
@@ -164,4 +164,4 @@ class _Handler(BaseHTTPRequestHandler):
         self.wfile.flush()
 
     def log_message(self, format: str, *args: Any) -> None:
-        """Requests are not logged: they may hold what nobody should read."""
+        """Do not log requests, which may contain secrets."""

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node does when a member of its cluster, itself included, asks for it.
+"""The calls that a node serves for cluster members, including itself.
 
-Requests that come from clients are refused while the node is in maintenance; internal replication is served all the same.
+Maintenance mode rejects client requests but not internal replication.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ class Services:
     def answer(self, function: str, arguments: list[Any]) -> Any:
         return getattr(self, function)(*arguments)
 
-    # Asked by a coordinator for a client.
+    # Called by a coordinator on behalf of a client.
 
     def open_shard(self, shard: str) -> Json | None:
-        """The security object, None where none was ever set."""
+        """The security object, None if none was ever set."""
         return self._serving(shard).security
 
     def db_info(self, shard: str) -> Json:
@@ -60,7 +60,7 @@ class Services:
         return replies
 
     def take(self, shard: str, leaves: list[Any]) -> list[Reply]:
-        """Take revisions over as a client gives them; only what is refused is answered, and nothing is."""
+        """Store replicated revisions. The result lists rejected ones, so it is always empty."""
         self._serving(shard)
         self.merge(shard, leaves)
         return []
@@ -72,14 +72,14 @@ class Services:
         return [file.doc_count, rows]
 
     def changes(self, shard: str, uuid: str, since: int, limit: int) -> Json:
-        """The changes after a sequence, from the start where that belongs to another copy."""
+        """Return the changes after a sequence, or all of them if it belongs to another replica."""
         file = self._serving(shard)
         begin = since if uuid == file.uuid else 0
         found, last, pending = file.feed(begin, limit)
         rows = [[seq, document.id, [leaf.pack() for leaf in document.leaves]] for seq, document in found]
         return {"uuid": file.uuid, "begin": begin, "rows": rows, "last": last, "pending": pending}
 
-    # Asked for the cluster itself, in maintenance too.
+    # Cluster-internal calls, also served in maintenance mode.
 
     def create_shard(self, shard: str) -> None:
         self._node.files.open(shard, create=True)
@@ -88,7 +88,7 @@ class Services:
         self._node.files.delete(shard)
 
     def write_shard_map(self, database: str, body: Json | None) -> None:
-        """Write or, where there is no body, delete the map of a database. Another member's may have come by replication first."""
+        """Write a database's shard map, or delete it if there is no body. It may already have arrived by replication."""
         maps = self._node.files.open(self._node.shards_database)
         document = maps.document(database)
         current = document.winner if document and not document.deleted else None
@@ -121,7 +121,7 @@ class Services:
             self._node.create_shards()
         self._node.replication.updated(shard)
 
-    # What /_node/{node} and weatherreport ask for.
+    # Called by /_node/{node} and weatherreport.
 
     def config(self) -> dict[str, dict[str, str]]:
         return self._node.config.everything()
@@ -140,14 +140,14 @@ class Services:
         return system(self._node)
 
     def backdoor(self, method: str, parts: list[str], query: dict[str, str], body: str) -> list[Any]:
-        """Answer as the node-local port does: status and body."""
+        """Return the status and body from the node-local API."""
         return list(backdoor.respond(self._node, method, parts, query, body))
 
     def diagnose(self, check: str) -> list[list[str]]:
         return [list(message) for message in diagnostics.run(self._node, check)]
 
     def diagnose_all(self, check: str, everywhere: bool) -> dict[str, list[list[str]] | None]:
-        """What a check finds on this node or on all members; nothing at all of one that cannot be asked."""
+        """Run a check on this node or on all members, skipping unreachable ones."""
         found: dict[str, list[list[str]] | None] = {}
         for name in self._node.members() if everywhere else [self._node.name]:
             try:
@@ -162,7 +162,7 @@ class Services:
         return self._file(shard)
 
     def _file(self, shard: str) -> ShardFile:
-        """The file of a shard, which is created where this node should have it and does not."""
+        """Return a shard's file, creating it if it belongs on this node."""
         try:
             return self._node.files.open(shard)
         except CouchError:

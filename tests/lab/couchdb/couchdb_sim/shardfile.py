@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One shard file: a log to which every change is appended, read back into the memory when it is opened.
+"""A shard file: an append-only log that is loaded into memory on open.
 
-A line is written by one system call and not synced: it survives the end of the process, not that of the machine.
+Each line is one unsynced write, so it survives a process crash but not a power failure.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from typing import Any
 from couchdb_sim.documents import Document, Leaf, Update
 from couchdb_sim.errors import CouchError, conflict
 
-# What a clustered update answers for one document: the new revision, or the error.
+# The result of a clustered update for one document: the new revision or an error.
 Reply = list[Any]
 LAST_ID = "\U0010ffff"
 
@@ -38,7 +38,7 @@ class ShardFile:
         self._lock = threading.RLock()
         self._documents: dict[str, tuple[int, Document]] = {}
         self._local: dict[str, dict[str, Any]] = {}
-        # Pairs of sequence and id; those of a document that changed later are left in and passed over.
+        # Pairs of sequence and id. Superseded entries stay and are skipped.
         self._changes: list[tuple[int, str]] = []
         self._deleted = 0
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -90,11 +90,11 @@ class ShardFile:
             )
 
     def edit(self, updates: list[Update]) -> list[Reply]:
-        """Do what clients want, each on its own."""
+        """Apply client edits independently."""
         return [self._edit(update) for update in updates]
 
     def merge(self, leaves: Iterable[tuple[str, Leaf]]) -> None:
-        """Take leaves over from another copy; those that are known change nothing."""
+        """Merge leaves from another replica, ignoring known ones."""
         with self._lock:
             for doc_id, leaf in leaves:
                 old = self.document(doc_id)
@@ -108,7 +108,7 @@ class ShardFile:
             return [(seq, self._documents[doc_id][1]) for seq, doc_id in islice(self._live(since), limit)]
 
     def feed(self, since: int, limit: int) -> tuple[list[tuple[int, Document]], int, int]:
-        """Changes after a sequence, the sequence up to which they tell all, and how many more there are."""
+        """Return the changes after a sequence, the last sequence covered, and the pending count."""
         with self._lock:
             found = self.changes(since, limit)
             pending = self.count_changes(since) - len(found)
@@ -125,7 +125,7 @@ class ShardFile:
         )
 
     def missing(self, wanted: Mapping[str, Iterable[tuple[int, str]]]) -> dict[str, list[tuple[int, str]]]:
-        """Those of the revisions that this copy does not know."""
+        """Return the revisions that this replica lacks."""
         found = {}
         for doc_id, revisions in wanted.items():
             document = self.document(doc_id)
@@ -143,7 +143,7 @@ class ShardFile:
             return [self._local[doc_id] for doc_id in sorted(self._local)]
 
     def put_local(self, doc_id: str, body: dict[str, Any] | None) -> dict[str, Any]:
-        """Write a local document, or remove it; it has a counter for a revision, and no other is kept."""
+        """Write or remove a local document. Its revision is a counter, without history."""
         with self._lock:
             generation = int(self._local.get(doc_id, {}).get("_rev", "0-0").split("-")[1]) + 1
             doc = {"_id": doc_id, "_rev": f"0-{generation}", **(body or {})}
@@ -191,7 +191,7 @@ class ShardFile:
         self.update_seq = seq
 
     def _set_security(self, security: dict[str, Any]) -> None:
-        """The sequence counts it too, but no feed shows it, and so no checkpoint of internal replication reaches it."""
+        """This advances the sequence without a feed entry, so no replication checkpoint reaches it."""
         self.security = security
         self.update_seq += 1
 

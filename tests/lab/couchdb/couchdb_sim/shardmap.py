@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which ranges a database has, and which nodes hold their copies: the documents of `_dbs`."""
+"""Shard maps, the documents of `_dbs`: a database's ranges and the nodes with their replicas."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class ShardMap:
 
     @classmethod
     def create(cls, database: str, q: int, n: int, nodes: Sequence[str]) -> ShardMap:
-        """A map with q ranges of n copies, dealt out to the nodes in turn from a random one on."""
+        """Create a map of q ranges with n replicas, assigned round-robin from a random node."""
         width = RING // q
         bounds = [(start * width, RING - 1 if start == q - 1 else (start + 1) * width - 1) for start in range(q)]
         first = random.randrange(len(nodes))
@@ -81,16 +81,16 @@ class ShardMap:
         return next(range_ for range_ in self.by_range if int(range_[:8], 16) <= place <= int(range_[9:], 16))
 
     def copies(self) -> list[tuple[str, str]]:
-        """All copies as pairs of range and node."""
+        """All replicas as pairs of range and node."""
         return [(range_, node) for range_, nodes in self.by_range.items() for node in nodes]
 
     def held_by(self, node: str) -> list[str]:
-        """The names of the shards that a node has copies of."""
+        """The names of the shards that a node has replicas of."""
         return [self.shard(range_) for range_, nodes in self.by_range.items() if node in nodes]
 
 
 def database_of(shard: str) -> str:
-    """The database that a shard belongs to; a name that is no shard's belongs to itself."""
+    """Return a shard's database, or the name itself if it is not a shard."""
     match = SHARD.fullmatch(shard)
     return match.group(2) if match else shard
 

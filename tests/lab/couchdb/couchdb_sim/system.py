@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What /_node/{node}/_system tells. Only the jobs of internal replication, the times and the connections are real."""
+"""The response of /_node/{node}/_system. Only internal replication jobs, times and connections are real."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stand-in for weatherreport: its options, its lines, and its exit code, which is 1 as soon as any line is printed."""
+"""Simulates weatherreport's options, output and exit code, which is 1 if any line is printed."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Any
 
 from couchdb_sim.diagnostics import CHECKS
-from couchdb_sim.distribution import ask_hidden
+from couchdb_sim.distribution import call_hidden
 from couchdb_sim.errors import NodeDown
 from couchdb_sim.ini import VmArgs
 
-# A level that is not known here counts as an error, which is what becomes of critical.
+# Unknown levels, including critical, count as errors.
 LEVELS = {"debug": 7, "info": 6, "notice": 5, "warning": 4, "warn": 4, "error": 3, "err": 3, "crit": 2, "alert": 1}
 UNKNOWN_LEVEL = 3
 
@@ -26,13 +26,13 @@ Line = tuple[str, str, str]
 
 
 def report(etc: Path, checks: list[str], everywhere: bool, timeout: float) -> list[Line]:
-    """What the checks find, asked of the server as a hidden node of its cluster."""
+    """Run the checks on the server, connecting as a hidden node."""
     server = VmArgs.of(etc)
     here = f"{server.name.split('@')[0]}_diag{os.getpid()}@{server.name.split('@')[1]}"
     lines: list[Line] = []
     for check in reversed(checks):
         try:
-            answer: Future[Any] = ask_hidden(
+            answer: Future[Any] = call_hidden(
                 server.name, server.cookie, server.dist_port, "diagnose_all", check, everywhere
             )
             found = answer.result(timeout)

@@ -2,9 +2,9 @@
 // GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Command influx_tsm is the lab's stand-in for the converter of b1 and bz1 shards: the real command line, messages and
-// order of steps, but it knows only the recorded shards, by their checksum, and writes what the real converter made of
-// them. That of 0.11 fails at the first shard, as the real one does.
+// Command influx_tsm simulates the converter of b1 and bz1 shards, with the real command line, messages and order of
+// steps. It recognizes only the recorded shards, by checksum, and writes the real converter's output. In 0.11 it fails at
+// the first shard, as the real one does.
 package main
 
 import (
@@ -27,7 +27,7 @@ import (
 	"github.com/influxdata/influxdb/tsdb/engine/tsm1"
 )
 
-// delayVariable may name a duration for which the conversion of each shard is held up in its middle.
+// delayVariable sets a pause in the middle of each shard's conversion.
 const delayVariable = "DBFLEET_LAB_TSM_DELAY"
 
 // Set by the linker.
@@ -136,7 +136,7 @@ func (o *options) check() (err error) {
 	return err
 }
 
-// printHeader prints the two forms of the header: that of 0.10, and that of all later releases.
+// printHeader prints the two forms of the header: that of 0.10, and that of all later versions.
 func (o *options) printHeader() {
 	databases, backups, parallel := "all", "yes ", "no"
 	if o.databases != "" {
@@ -167,7 +167,7 @@ func (o *options) printHeader() {
 	fmt.Print("\n\n")
 }
 
-// find lists the shards that are files; tsm1 shards are folders.
+// find lists the shards that are files; tsm1 shards are directories.
 func (o *options) find() ([]shard, error) {
 	paths, err := filepath.Glob(filepath.Join(o.data, "*", "*", "*"))
 	if err != nil {
@@ -197,7 +197,7 @@ func (o *options) wants(database string) bool {
 	return o.databases == "" || strings.Contains(","+o.databases+",", ","+database+",")
 }
 
-// engineOf reads the engine's name from the shard. A server that runs holds the lock, so that the attempt ends.
+// engineOf reads the engine's name from the shard. It fails if a running server holds the lock.
 func engineOf(path string) (string, error) {
 	db, err := bolt.Open(path, 0666, &bolt.Options{Timeout: time.Second})
 	if err != nil {
@@ -272,8 +272,8 @@ func databasesOf(shards []shard) []string {
 	return names
 }
 
-// backUp copies all files of a database, and keeps those that an earlier run has copied in full. As the real one, it
-// cannot go on where that run has converted a shard already: the shard is a folder now, and a file in the backup.
+// backUp copies a database's files, skipping those that are already complete. Like the real one, it fails if an earlier
+// run converted a shard, which is then a directory here and a file in the backup.
 func (o *options) backUp(database string) error {
 	start := time.Now()
 	log.Printf("Backup of databse '%v' started", database)
@@ -313,8 +313,8 @@ func copyFile(path, target string, mode os.FileMode) error {
 	return err
 }
 
-// convert writes the shard anew beside its file and puts it in that one's place; it returns size and number of points.
-// What an interrupted run has left beside the file is used again.
+// convert writes the new shard next to the old file, replaces it, and returns the size and point count. It reuses the
+// leftovers of an interrupted run.
 func (s shard) convert() (size int64, points int, err error) {
 	start := time.Now()
 	log.Printf("Starting conversion of shard: %v", s.path)

@@ -111,7 +111,7 @@ func (b backup) metastore() error {
 	return os.Rename(pending, path)
 }
 
-// shards backs up all shards that the server names in its answer.
+// shards backs up all shards that the server names in its response.
 func (b backup) shards(r request) error {
 	connection, err := ask(b.host, r)
 	if err != nil {
@@ -159,7 +159,7 @@ func (b backup) nextPath(name string) string {
 	}
 }
 
-// download fills path.pending and returns its name. Where no server answers it leaves an empty file, as the real one
+// download fills path.pending and returns its name. If no server responds it leaves an empty file, as the real one
 // does.
 func (b backup) download(path string, r request) (string, error) {
 	pending := path + ".pending"

@@ -17,7 +17,7 @@ import (
 	influxtoml "github.com/influxdata/influxdb/toml"
 )
 
-// toEngine turns the tables that have changed since into what the engine reads.
+// toEngine translates old configuration tables into the engine's format.
 var toEngine = strings.NewReplacer(
 	"\n[cluster]\n", "\n[coordinator]\n",
 	"\n[collectd]\n", "\n[[collectd]]\n",
@@ -39,7 +39,7 @@ func configCommand(arguments []string) error {
 	return nil
 }
 
-// serverConfig is the engine's configuration from a file of that time; without a file, the defaults hold.
+// serverConfig returns the engine's configuration from an old-format file, or the defaults without one.
 func serverConfig(path string) (*run.Config, error) {
 	merged, err := mergedConfig(path)
 	if err != nil {
@@ -49,7 +49,7 @@ func serverConfig(path string) (*run.Config, error) {
 	if err := config.FromToml(toEngine.Replace(merged)); err != nil {
 		return nil, fmt.Errorf("parse config: %s", err)
 	}
-	// The bind-address of [meta] has a default, and goes before the one at the top.
+	// The bind-address of [meta] has a default and overrides the top-level one.
 	var old struct {
 		Meta struct {
 			BindAddress string `toml:"bind-address"`
@@ -72,8 +72,7 @@ func invalid(message string) error {
 	return fmt.Errorf("%s. To generate a valid configuration file run `influxd config > influxdb.generated.conf`", message)
 }
 
-// mergedConfig prints the release's defaults with the settings of a file in their places. Keys and tables that the
-// release does not know vanish, and values take the form in which it prints them.
+// mergedConfig prints the version's defaults merged with a file. It drops unknown keys and tables and normalizes values.
 func mergedConfig(path string) (string, error) {
 	given := map[string]interface{}{}
 	if path != "" {
@@ -129,7 +128,7 @@ func mergedTable(lines []string, given map[string]interface{}) (string, error) {
 	return text.String(), nil
 }
 
-// printedValue writes durations and sizes as the release does; the default tells which of the texts are such.
+// printedValue formats durations and sizes like the real version. The default value determines the type.
 func printedValue(value interface{}, standard string) (string, error) {
 	text, isText := value.(string)
 	if !isText {
@@ -147,7 +146,7 @@ func printedValue(value interface{}, standard string) (string, error) {
 	return strconv.Quote(text), nil
 }
 
-// checkEngine refuses the storage engines that the release does not know.
+// checkEngine refuses the storage engines that the version does not know.
 func checkEngine(given map[string]interface{}) error {
 	data, _ := given["data"].(map[string]interface{})
 	switch engine := data["engine"]; engine {

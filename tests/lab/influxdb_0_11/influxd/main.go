@@ -2,8 +2,8 @@
 // GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Command influxd is the lab's stand-in for influxd 0.10 and 0.11: Debian's engine, with the metadata in raft.db, the
-// backup protocol, the command line and the configuration of that time around it.
+// Command influxd simulates influxd 0.10 and 0.11. It wraps Debian's engine with raft.db and the old backup protocol,
+// command line and configuration.
 //
 // It is compiled as a package below the engine's services/meta, because the messages that raft.db holds are internal
 // to that.
@@ -69,7 +69,7 @@ func dispatch(name string, arguments []string) error {
 	return nil
 }
 
-// is010 tells 0.10, which reads b1 and bz1 shards and keeps a peers.json, from 0.11, which does neither.
+// is010 distinguishes 0.10, which reads b1 and bz1 shards and keeps a peers.json, from 0.11.
 func is010() bool {
 	return version < "0.11"
 }

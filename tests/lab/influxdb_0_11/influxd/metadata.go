@@ -17,7 +17,7 @@ import (
 
 const firstPolicy = "default"
 
-// metadata is what the engine knows, and the nodes, which it has forgotten.
+// metadata is the engine's metadata plus the nodes, which the engine no longer tracks.
 type metadata struct {
 	meta.Data
 	maxNodeID uint64
@@ -37,7 +37,7 @@ func (m *metadata) message() (*internal.Data, error) {
 	}
 	message.MaxNodeID = proto.Uint64(m.maxNodeID)
 	message.DataNodes, message.MetaNodes = m.dataNodes, m.metaNodes
-	// The engine keeps privileges in a map. An order makes equal metadata equal bytes.
+	// The engine keeps privileges in a map. Sorting makes the encoding deterministic.
 	for _, user := range message.Users {
 		granted := user.Privileges
 		sort.Slice(granted, func(i, j int) bool { return granted[i].GetDatabase() < granted[j].GetDatabase() })
@@ -45,7 +45,7 @@ func (m *metadata) message() (*internal.Data, error) {
 	return message, nil
 }
 
-// set takes over all of a message.
+// set replaces the metadata with a message's content.
 func (m *metadata) set(message *internal.Data) error {
 	encoded, err := proto.Marshal(message)
 	if err != nil {
@@ -56,8 +56,8 @@ func (m *metadata) set(message *internal.Data) error {
 	return m.Data.UnmarshalBinary(encoded)
 }
 
-// apply does what one command of the log says. Refused commands are in the log too and change nothing, so that only a
-// command that this program does not know is an error.
+// apply executes one log command. The log also contains rejected commands, which change nothing, so only an unknown
+// command is an error.
 func (m *metadata) apply(command *internal.Command) error {
 	switch command.GetType() {
 	case internal.Command_SetMetaNodeCommand:
@@ -151,7 +151,7 @@ func (m *metadata) setDefaultPolicy(command *internal.SetDefaultRetentionPolicyC
 	}
 }
 
-// createShardGroup notes the owner of the new shard as well: the engine has given up owners.
+// createShardGroup also records the shard's owner, which the engine no longer tracks.
 func (m *metadata) createShardGroup(database, policy string, stamp time.Time) {
 	if m.CreateShardGroup(database, policy, stamp) != nil {
 		return
@@ -164,7 +164,7 @@ func (m *metadata) createShardGroup(database, policy string, stamp time.Time) {
 	}
 }
 
-// nodeID is the ID of the only node; metadata restored from a later release's backup holds no nodes.
+// nodeID is the ID of the only node; metadata restored from a later version's backup holds no nodes.
 func (m *metadata) nodeID() uint64 {
 	if len(m.dataNodes) == 0 {
 		return 1

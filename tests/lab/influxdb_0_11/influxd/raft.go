@@ -28,9 +28,9 @@ const (
 
 var logs, conf = []byte("logs"), []byte("conf")
 
-// raftDB is the metadata's truth: the file raft.db, a log of commands as hashicorp/raft and raft-boltdb kept it. What a
-// real server has written is read in full. Changes made here are appended in the same form, each as one SetDataCommand
-// with all of the metadata. There are no elections: a start by itself writes nothing.
+// raftDB is the authoritative metadata: a command log in the format of hashicorp/raft and raft-boltdb. It reads logs of
+// real servers, and appends each change as one SetDataCommand with all metadata. There are no elections, so a start writes
+// nothing.
 type raftDB struct {
 	mu       sync.Mutex
 	db       *bolt.DB
@@ -39,10 +39,10 @@ type raftDB struct {
 	metadata metadata
 }
 
-// nodeAddresses are what a new raft.db begins with.
+// nodeAddresses initialize a new raft.db.
 type nodeAddresses struct{ http, tcp, metaHTTP string }
 
-// openRaftDB opens the log in a meta folder, and begins one where there is none.
+// openRaftDB opens or creates the log in a meta directory.
 func openRaftDB(folder string, addresses nodeAddresses) (*raftDB, error) {
 	r, err := readRaftDB(folder)
 	if err != nil || r.last > 0 {
@@ -54,7 +54,7 @@ func openRaftDB(folder string, addresses nodeAddresses) (*raftDB, error) {
 	return r, nil
 }
 
-// readRaftDB opens the log in a meta folder, which may be empty.
+// readRaftDB opens the log in a meta directory, which may be empty.
 func readRaftDB(folder string) (*raftDB, error) {
 	snapshots := filepath.Join(folder, "snapshots")
 	if err := os.MkdirAll(snapshots, 0755); err != nil {
@@ -105,7 +105,7 @@ func (r *raftDB) apply(command *internal.Command) error {
 	return nil
 }
 
-// begin writes what a new single node's log begins with: its only peer, the meta node, the data node.
+// begin writes a single node's initial entries: the peer, the meta node and the data node.
 func (r *raftDB) begin(addresses nodeAddresses) error {
 	peers := msgp.AppendString(msgp.AppendArrayHeader(nil, 1), addresses.tcp)
 	if err := r.appendEntry(addPeerEntry, peers); err != nil {
@@ -124,7 +124,7 @@ func (r *raftDB) begin(addresses nodeAddresses) error {
 		&internal.CreateDataNodeCommand{HTTPAddr: proto.String(addresses.http), TCPAddr: proto.String(addresses.tcp)})
 }
 
-// set makes the databases and users of the engine the log's; nothing is written where they are the same already.
+// set writes the engine's databases and users to the log if they have changed.
 func (r *raftDB) set(engine metadata) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -214,7 +214,7 @@ type logEntry struct {
 	data              []byte
 }
 
-// encode follows the MessagePack of that time: strings and bytes are one type, and no length is a single byte.
+// encode uses the old MessagePack format: one type for strings and bytes, and no 8-bit lengths.
 func (e logEntry) encode() []byte {
 	encoded := msgp.AppendString(msgp.AppendMapHeader(nil, 4), "Data")
 	encoded = append(encoded, 0xdb, byte(len(e.data)>>24), byte(len(e.data)>>16), byte(len(e.data)>>8), byte(len(e.data)))

@@ -75,7 +75,7 @@ func restoreCommand(arguments []string) error {
 	return restore.NewCommand().Run(append(passed, flags.Arg(0))...)
 }
 
-// restoreMeta makes raft.db and node.json from the last backup in a folder.
+// restoreMeta makes raft.db and node.json from the last backup in a directory.
 func restoreMeta(metaFolder, backups string) error {
 	found, err := filepath.Glob(filepath.Join(backups, "meta.*"))
 	if err != nil {

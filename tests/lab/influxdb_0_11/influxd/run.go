@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// stopDelayVariable may stretch a clean stop, which takes stopDelay otherwise.
+	// stopDelayVariable overrides stopDelay, the duration of a clean stop.
 	stopDelayVariable = "DBFLEET_LAB_STOP_DELAY"
 	stopDelay         = 200 * time.Millisecond
 	hardStop          = 30 * time.Second
@@ -64,8 +64,8 @@ func writePID(path string) error {
 	return os.WriteFile(path, []byte(strconv.Itoa(os.Getpid())), 0666)
 }
 
-// serve runs the engine until a signal ends it. The engine has a meta folder of its own, made from raft.db at every
-// start and removed at the end: the configured one never holds a meta.db.
+// serve runs the engine until a signal arrives. The engine gets a temporary meta directory generated from raft.db, so the
+// configured one never contains a meta.db.
 func serve(config *run.Config) error {
 	private, err := os.MkdirTemp("", "influxd-")
 	if err != nil {
@@ -107,7 +107,7 @@ func serve(config *run.Config) error {
 	return raft.set(metadata{Data: engine.MetaClient.Data()})
 }
 
-// openMeta opens the configured meta folder, and completes a new one.
+// openMeta opens the configured meta directory, and completes a new one.
 func openMeta(config *run.Config) (*raftDB, error) {
 	tcp := hostAddress(config.BindAddress)
 	addresses := nodeAddresses{http: hostAddress(config.HTTPD.BindAddress), tcp: tcp, metaHTTP: "localhost:8091"}
@@ -126,7 +126,7 @@ func openMeta(config *run.Config) (*raftDB, error) {
 	return raft, err
 }
 
-// hostAddress is an address that others can use: one to listen on may lack the host.
+// hostAddress turns a listen address, which may lack the host, into one that clients can use.
 func hostAddress(bind string) string {
 	if host, port, err := net.SplitHostPort(bind); err == nil && host == "" {
 		return net.JoinHostPort("localhost", port)
@@ -151,7 +151,7 @@ func newEngine(config *run.Config, raft *raftDB, private string) (*run.Server, e
 	metaConfig := *config.Meta
 	inner.Meta = &metaConfig
 	inner.Meta.Dir = filepath.Join(private, "meta")
-	// The engine's own backup protocol is not that of the time; nobody is told where it listens.
+	// The engine's backup protocol is too new, so it listens on an unadvertised port.
 	inner.BindAddress = "127.0.0.1:0"
 	if err := writeEngineMeta(inner.Meta.Dir, raft); err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func writeEngineMeta(folder string, raft *raftDB) error {
 	return os.WriteFile(filepath.Join(folder, "meta.db"), encoded, 0600)
 }
 
-// follow carries every change of the engine's metadata into raft.db.
+// follow copies every change of the engine's metadata into raft.db.
 func follow(engine *run.Server, raft *raftDB) {
 	for {
 		changed := engine.MetaClient.WaitForDataChanged()

@@ -23,7 +23,7 @@ import (
 	"github.com/influxdata/influxql"
 )
 
-// oldShards are the b1 and bz1 shards of a data folder by ID: files, where tsm1 shards are folders.
+// oldShards are the b1 and bz1 shards of a data directory by ID: files, where tsm1 shards are directories.
 type oldShards map[uint64]string
 
 func findOldShards(dataFolder string) (oldShards, error) {
@@ -44,9 +44,8 @@ func findOldShards(dataFolder string) (oldShards, error) {
 	return found, nil
 }
 
-// openOldShards does what the release does about b1 and bz1 shards. 0.11 refuses them. 0.10 serves them: in place of a
-// reader, which is not to be had, this one knows the recorded shards by their checksum and serves what the real
-// converter made of them. They are read only.
+// openOldShards handles b1 and bz1 shards: 0.11 rejects them and 0.10 serves them. No reader is available, so this
+// recognizes the recorded shards by checksum and serves the real converter's output, read-only.
 func openOldShards(engine *run.Server, config *run.Config, private string) (oldShards, error) {
 	old, err := findOldShards(config.Data.Dir)
 	if err != nil || len(old) == 0 {
@@ -101,8 +100,8 @@ func convert(path, folder string) error {
 	return os.WriteFile(filepath.Join(folder, "000000001-000000001.tsm"), []byte(tsm), 0644)
 }
 
-// twoStores answers queries from the engine's store and from that of the old shards. All else goes to the engine's. It
-// holds the files of the old shards locked, as the b1 and bz1 engines do: that keeps influx_tsm away.
+// twoStores serves queries from both the engine's store and the old shards; other operations go to the engine. Like the b1
+// and bz1 engines, it locks the old shard files, which blocks influx_tsm.
 type twoStores struct {
 	*tsdb.Store
 	old   *tsdb.Store
@@ -114,8 +113,8 @@ func (s twoStores) ShardGroup(ids []uint64) tsdb.ShardGroup {
 	return mixedShards{append(append(tsdb.Shards{}, current...), old...), current, old}
 }
 
-// mixedShards are shards of both stores. What they do one by one they do together; the list of their series is the one
-// thing for which the engine takes all of them to be of one store.
+// mixedShards combines shards of both stores. Only the series list needs special handling, because the engine assumes a
+// single store for it.
 type mixedShards struct {
 	tsdb.Shards
 	current, old tsdb.Shards

@@ -19,8 +19,8 @@ import (
 	"github.com/influxdata/influxdb/cmd/influxd/run"
 )
 
-// The protocol of `influxd backup` up to 1.4: a byte that chooses the service, then a JSON request; the answer ends
-// with the connection. An error is a connection that ends without an answer.
+// The protocol of `influxd backup` up to 1.4: a byte that chooses the service, then a JSON request; the response ends
+// with the connection. An error is a connection that ends without a response.
 const (
 	serviceByte = 3
 	backupMagic = 0x59590101
@@ -45,7 +45,7 @@ type response struct {
 	Paths []string
 }
 
-// snapshots answers the requests.
+// snapshots serves backup requests.
 type snapshots struct {
 	engine     *run.Server
 	raft       *raftDB
@@ -94,7 +94,7 @@ func (s *snapshots) handle(connection io.ReadWriter) error {
 	return fmt.Errorf("request type unknown: %d", r.Type)
 }
 
-// writeMetastore answers from raft.db, into which the engine's last change is carried first.
+// writeMetastore flushes the engine's last change to raft.db and responds from there.
 func (s *snapshots) writeMetastore(w io.Writer) error {
 	if err := s.raft.set(metadata{Data: s.engine.MetaClient.Data()}); err != nil {
 		return err
@@ -133,7 +133,7 @@ func (s *snapshots) writePaths(w io.Writer, r request) error {
 	return json.NewEncoder(w).Encode(answer)
 }
 
-// ask sends a request to a server; the answer is read from what it returns.
+// ask sends a request to a server and returns a reader for the response.
 func ask(host string, r request) (io.ReadCloser, error) {
 	connection, err := net.Dial("tcp", host)
 	if err != nil {
@@ -169,7 +169,7 @@ func decodeMetaBackup(file []byte) (b metaBackup, err error) {
 	return b, nil
 }
 
-// part takes the part that begins with its length; like the real one, it trusts the length.
+// part reads a length-prefixed part. Like the real one, it trusts the length.
 func part(file []byte) (content, rest []byte) {
 	length := binary.BigEndian.Uint64(file)
 	return file[8 : 8+length], file[8+length:]

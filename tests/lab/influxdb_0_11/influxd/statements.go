@@ -16,14 +16,14 @@ import (
 	"github.com/influxdata/influxql"
 )
 
-// executor answers the statements that were answered differently at that time.
+// executor handles the statements whose results differed before 0.12.
 type executor struct {
 	*coordinator.StatementExecutor
 	store *tsdb.Store
 }
 
 func (e executor) ExecuteStatement(statement influxql.Statement, context *query.ExecutionContext) error {
-	// Changes by GET were as good as by POST.
+	// Old versions accept changes by GET.
 	context.ReadOnly = false
 	switch statement := statement.(type) {
 	case *influxql.CreateDatabaseStatement:
@@ -41,7 +41,7 @@ func (e executor) ExecuteStatement(statement influxql.Statement, context *query.
 	case *influxql.ShowShardsStatement:
 		return e.showShards(statement, context)
 	case *influxql.SelectStatement:
-		// The engine has made a selection of SHOW FIELD KEYS and SHOW SERIES by now.
+		// The engine has already rewritten SHOW FIELD KEYS and SHOW SERIES as SELECT.
 		if source, ok := statement.Sources[0].(*influxql.Measurement); ok {
 			if database := e.MetaClient.Database(source.Database); database != nil {
 				switch source.SystemIterator {
@@ -83,7 +83,7 @@ func counts(statement *influxql.SelectStatement) bool {
 	return len(statement.Dimensions) == 0
 }
 
-// count gives 0 where later releases have null, and where they have no row.
+// count gives 0 where later versions have null, and where they have no row.
 func (e executor) count(statement *influxql.SelectStatement, source *influxql.Measurement, context *query.ExecutionContext) error {
 	rows, err := e.rows(statement, context)
 	if err != nil {
@@ -110,7 +110,7 @@ func (e executor) count(statement *influxql.SelectStatement, source *influxql.Me
 	return context.Send(&query.Result{Series: rows})
 }
 
-// showShards names the one server as the owner of all shards, which has none in the engine.
+// showShards lists this server as the owner of all shards. The engine has no owners.
 func (e executor) showShards(statement influxql.Statement, context *query.ExecutionContext) error {
 	rows, err := e.rows(statement, context)
 	for _, row := range rows {
@@ -149,7 +149,7 @@ func (e executor) showFieldKeys(database *meta.DatabaseInfo, context *query.Exec
 	return sendInPieces(rows, context)
 }
 
-// showSeries lists the series of the whole database, whatever the policy that was asked for.
+// showSeries lists the series of the whole database, regardless of the requested policy.
 func (e executor) showSeries(statement *influxql.SelectStatement, source *influxql.Measurement,
 	database *meta.DatabaseInfo, context *query.ExecutionContext) error {
 	found := map[string]bool{}
@@ -217,7 +217,7 @@ func sendInPieces(rows models.Rows, context *query.ExecutionContext) error {
 	return nil
 }
 
-// rows has the engine execute a statement, and returns what it answers.
+// rows runs a statement in the engine and returns its result.
 func (e executor) rows(statement influxql.Statement, context *query.ExecutionContext) (models.Rows, error) {
 	inner := &query.ExecutionContext{
 		Context: context.Context, ExecutionOptions: context.ExecutionOptions, Results: make(chan *query.Result),

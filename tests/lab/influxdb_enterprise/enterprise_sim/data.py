@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A data node: a real engine of InfluxDB, and before it what makes it one of a cluster.
+"""A data node: a real InfluxDB engine behind a replicating proxy.
 
-Each data node holds all data. What is written to one goes to the others, and is kept for those that are away (hinted handoff).
+Each data node stores all data. Writes are forwarded to the others, or queued for those that are down (hinted handoff).
 """
 
 from __future__ import annotations
@@ -23,18 +23,18 @@ from pathlib import Path
 from typing import Any
 
 from enterprise_sim import documented
-from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_the_end
-from enterprise_sim.web import SILENT, Answer, Request, ask, serve, told
+from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_signal
+from enterprise_sim.web import REQUEST_ERRORS, Request, Response, request_json, send_request, serve
 
 ENGINE = "/usr/lib/influxdb/engine"
 ENGINE_PORT = 8087
 ENGINE_RPC = "127.0.0.1:8089"
-OTHERS_ASK = "X-Lab-Replica"
-"""A header of what comes from another data node, and is for this one alone."""
+FORWARDED = "X-Lab-Replica"
+"""A header that marks requests from another data node, which are not forwarded."""
 CHANGES = re.compile(r"\s*(CREATE|DROP|ALTER|GRANT|REVOKE|SET|DELETE)\b", re.IGNORECASE)
 NO_ROOM = b"no space left on device"
 PURGE = 3.0
-"""Seconds for which a queue shows its bytes after all of them were sent; a real one does for up to a minute."""
+"""Seconds for which a drained queue still reports its size. A real one does so for up to a minute."""
 CONFIG = """\
 reporting-disabled = true
 bind-address = "{rpc}"
@@ -53,13 +53,13 @@ Found = dict[str, Any]
 
 
 def deliver(address: str, request: Request) -> None:
-    """Hand a request to another data node; raises one of SILENT where it did not take it, as one that is just ending."""
-    if ask(address, request).status >= 300:
+    """Forward a request to a data node. Raise one of REQUEST_ERRORS if it is not accepted, as during a shutdown."""
+    if send_request(address, request).status >= 300:
         raise OSError(f"{address} does not take it")
 
 
 class Queue:
-    """What is kept for one data node, a file for each request."""
+    """The hinted handoff queue for one data node, with one file per request."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -72,7 +72,7 @@ class Queue:
         return sorted(self.folder.iterdir())
 
     def put(self, request: Request) -> None:
-        """Keep a request."""
+        """Queue a request."""
         kept = {"method": request.method, "path": request.path, "headers": dict(request.headers)}
         text = json.dumps({**kept, "body": base64.b64encode(request.body).decode()})
         place = self.folder / f"{time.time_ns():020}"
@@ -80,28 +80,28 @@ class Queue:
         place.with_suffix(".new").rename(place)
 
     def send(self, address: str) -> None:
-        """Send as much as the node takes."""
+        """Send queued requests while the node accepts them."""
         for place in self.files:
             if place.suffix:
                 continue
             kept = json.loads(place.read_text(encoding="utf-8"))
             try:
                 deliver(address, Request(kept["method"], kept["path"], kept["headers"], base64.b64decode(kept["body"])))
-            except SILENT:
+            except REQUEST_ERRORS:
                 return
             self.shown, self.emptied = self.shown + place.stat().st_size, time.time()
             place.unlink()
 
     @property
     def bytes(self) -> int:
-        """What statistics show of it."""
+        """The queue size that statistics report."""
         if time.time() - self.emptied > PURGE:
             self.shown = 0
         return self.shown + sum(place.stat().st_size for place in self.files)
 
 
 class Data:
-    """One of them."""
+    """A simulated data node."""
 
     def __init__(self, settings: Settings, version: str) -> None:
         self.version = version
@@ -132,26 +132,26 @@ class Data:
         )
         while engine.poll() is None:
             try:
-                ask(f"127.0.0.1:{ENGINE_PORT}", Request("GET", "/ping"))
+                send_request(f"127.0.0.1:{ENGINE_PORT}", Request("GET", "/ping"))
                 return engine
-            except SILENT:
+            except REQUEST_ERRORS:
                 time.sleep(0.05)
         sys.exit(1)
 
-    def look(self) -> None:
-        """See who is a member, and send the others what is kept for them."""
-        self.meet()
+    def poll(self) -> None:
+        """Refresh the membership and drain the hinted handoff queues."""
+        self.refresh_members()
         for member in self.others():
             self.queue(member).send(member["httpAddr"])
 
-    def meet(self) -> None:
-        """Ask the meta nodes who is a member, and tell them the release."""
+    def refresh_members(self) -> None:
+        """Report this node's version to the meta nodes and fetch the members."""
         for address in json.loads(self.file.read_text(encoding="utf-8")) if self.file.exists() else ():
             try:
                 heard = json.dumps({"tcpAddr": self.tcp, "version": self.version}).encode()
-                ask(address, Request("POST", "/announce", {}, heard))
-                self.members = told(address, "/show-cluster")["data"] or self.members
-            except SILENT:
+                send_request(address, Request("POST", "/announce", {}, heard))
+                self.members = request_json(address, "/show-cluster")["data"] or self.members
+            except REQUEST_ERRORS:
                 continue
 
     def others(self) -> list[Found]:
@@ -159,60 +159,64 @@ class Data:
         return [member for member in self.members if member["tcpAddr"] != self.tcp]
 
     def queue(self, member: Found) -> Queue:
-        """Return what is kept for another data node."""
+        """Return the hinted handoff queue for a data node."""
         return self.queues.setdefault(member["id"], Queue(self.queued / str(member["id"])))
 
-    def handle(self, request: Request) -> Answer:
-        """Answer a client, or another data node."""
+    def handle(self, request: Request) -> Response:
+        """Handle a request from a client or another data node."""
         if request.page == "/ping":
-            return Answer(204)
+            return Response(204)
         question = request.values.get("q", "")
         if request.page == "/debug/requests":
-            return Answer(404) if self.is_documented else self.watch(float(request.values["seconds"]))
-        if OTHERS_ASK in request.headers or request.page not in ("/write", "/query"):
+            return Response(404) if self.is_documented else self.watch(float(request.values["seconds"]))
+        if FORWARDED in request.headers or request.page not in ("/write", "/query"):
             answer = self.engine(request)
             self.failed += request.page == "/write" and answer.status == 500
             return answer
         if "hh_processor" in question:
-            return Answer.of(self.statistics())
+            return Response.of(self.statistics())
         module = "cluster" if self.is_documented else "coordinator"
         if f"'{module}'" in question:
             series = {"name": module, "columns": ["writeShardFail"], "values": [[self.failed]]}
-            return Answer.of({"results": [{"statement_id": 0, "series": [series]}]})
+            return Response.of({"results": [{"statement_id": 0, "series": [series]}]})
         if CHANGES.match(question):
-            self.meet()  # one that was just added has to have every database
+            self.refresh_members()  # a newly added node needs every database
         if request.page == "/write":
             for seen in self.watches:
                 seen[request.client] += 1
         if request.page == "/write" or CHANGES.match(question):
-            return self.spread(request)
-        return Answer.of({"results": [{"error": "broken pipe"}]}) if self.is_confused() else self.engine(request)
+            return self.replicate(request)
+        return (
+            Response.of({"results": [{"error": "broken pipe"}]})
+            if self.fails_in_mixed_cluster()
+            else self.engine(request)
+        )
 
-    def watch(self, seconds: float) -> Answer:
-        """Tell who wrote in the time to come."""
+    def watch(self, seconds: float) -> Response:
+        """Report the clients that write during the requested interval."""
         seen: Counter[str] = Counter()
         self.watches.append(seen)
         time.sleep(seconds)
         self.watches.remove(seen)
-        return Answer.of({client: {"writes": writes, "queries": 0} for client, writes in seen.items()})
+        return Response.of({client: {"writes": writes, "queries": 0} for client, writes in seen.items()})
 
-    def is_confused(self) -> bool:
-        """Among older data nodes, a new one answers some questions with an error, and status 200."""
+    def fails_in_mixed_cluster(self) -> bool:
+        """Among older data nodes, a newer one fails some queries with status 200."""
         versions = {member["version"] for member in self.members if member["version"]}
         self.answers += 1
         return len(versions) > 1 and self.version == max(versions) and self.answers % 2 == 0
 
-    def engine(self, request: Request) -> Answer:
-        """Have the engine answer."""
+    def engine(self, request: Request) -> Response:
+        """Forward a request to the engine."""
         try:
-            return ask(f"127.0.0.1:{ENGINE_PORT}", request, timeout=60)
-        except SILENT as error:
-            return Answer.of({"error": str(error)}, 503)
+            return send_request(f"127.0.0.1:{ENGINE_PORT}", request, timeout=60)
+        except REQUEST_ERRORS as error:
+            return Response.of({"error": str(error)}, 503)
 
-    def spread(self, request: Request) -> Answer:
-        """Do something here and on all other data nodes; it is kept for those that are away.
+    def replicate(self, request: Request) -> Response:
+        """Apply a request on all data nodes, queueing it for those that are down.
 
-        Points for which this one has no room are stored by the others all the same.
+        The others store the points even if this node has no space.
         """
         done = self.engine(request)
         is_write = request.page == "/write"
@@ -221,26 +225,26 @@ class Data:
         headers = {
             name: value for name, value in request.headers.items() if name in ("Content-Type", "Content-Encoding")
         }
-        copy = Request(request.method, request.path, {**headers, OTHERS_ASK: self.tcp}, request.body)
+        copy = Request(request.method, request.path, {**headers, FORWARDED: self.tcp}, request.body)
         stored = [done.status < 300]
         for member in self.others():
             queue = self.queue(member)
             try:
-                if queue.files:  # what came before has to arrive before
+                if queue.files:  # preserve the order of requests
                     raise OSError("others wait")
                 deliver(member["httpAddr"], copy)
                 stored.append(True)
-            except SILENT:
+            except REQUEST_ERRORS:
                 queue.put(copy)
                 self.aside += request.body.count(b"\n") + 1
                 stored.append(False)
         if not is_write or not any(stored):
             return done
         is_enough = all(stored) or request.values.get("consistency") != "all"
-        return Answer(204) if is_enough else Answer.of({"error": "partial write"}, 500)
+        return Response(204) if is_enough else Response.of({"error": "partial write"}, 500)
 
     def statistics(self) -> Found:
-        """Return those of writes and of hinted handoff; a queue that was purged has none."""
+        """Return write and hinted handoff statistics. Purged queues have none."""
         kept = {number: queue.bytes for number, queue in self.queues.items()}
         queues = [
             {
@@ -255,12 +259,12 @@ class Data:
         write = {"name": "write", "columns": ["pointReq", "pointReqHH"], "values": [[0, self.aside]]}
         return {"results": [{"statement_id": 0, "series": [write]}, {"statement_id": 1, "series": queues}]}
 
-    def serve_members(self, request: Request) -> Answer:
-        """Answer the meta nodes, at the port for other members."""
+    def serve_members(self, request: Request) -> Response:
+        """Serve the meta nodes on the cluster port."""
         if request.page == "/join":
             self.file.write_text(request.body.decode(), encoding="utf-8")
-            return Answer.of({"tcpAddr": self.tcp, "httpAddr": self.http})
-        return Answer(200, self.backup()) if request.page == "/backup" else Answer.of(self.shards())
+            return Response.of({"tcpAddr": self.tcp, "httpAddr": self.http})
+        return Response(200, self.backup()) if request.page == "/backup" else Response.of(self.shards())
 
     @staticmethod
     def backup() -> bytes:
@@ -274,7 +278,7 @@ class Data:
         return packed.getvalue()
 
     def shards(self) -> list[Found]:
-        """Return the engine's shards: their number, what names them in all engines, their end and their size."""
+        """Return each shard's id, cluster-wide key, end time and size."""
         answer = self.engine(Request("GET", "/query?q=SHOW%20SHARDS"))
         found = []
         for series in json.loads(answer.body)["results"][0].get("series", ()):
@@ -288,16 +292,18 @@ class Data:
 
 
 def main(version: str) -> None:
-    """Serve until the process is to end."""
+    """Serve until a stop signal arrives."""
     settings = Settings(config_path(sys.argv[1:], version))
     data = Data(settings, version)
     engine = data.start_engine()
     serve(("", port(data.tcp)), data.serve_members, version)
-    while data.file.exists() and not data.members:  # what it takes before it knows the others would be its alone
-        data.meet()
+    while (
+        data.file.exists() and not data.members
+    ):  # writes accepted before the members are known would not be replicated
+        data.refresh_members()
         time.sleep(0.05)
     serve(("", port(data.http)), data.handle, version)
-    repeat(data.look, 0.5)
-    wait_for_the_end()
+    repeat(data.poll, 0.5)
+    wait_for_signal()
     engine.terminate()
     engine.wait()

@@ -12,7 +12,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from enterprise_sim.web import Answer, Request
+from enterprise_sim.web import Request, Response
 
 CTL = "X-Lab-Ctl"
 """A header that stands for the undocumented protocol of influxd-ctl."""
@@ -20,16 +20,16 @@ BETWEEN_NODES = ("/raft", "/announce", "/welcome")
 
 
 def applies(version: str) -> bool:
-    """Say whether a version runs in this mode."""
+    """Return whether a version runs in this mode."""
     return version.startswith(("1.1.", "1.2."))
 
 
-def restrict(handle: Callable[[Request], Answer], request: Request) -> Answer:
+def restrict(handle: Callable[[Request], Response], request: Request) -> Response:
     """Return the documented part of a meta node's response."""
     if CTL in request.headers or request.page in (*BETWEEN_NODES, "/status"):
         return handle(request)
     reduce = {"/show-cluster": _members, "/show-shards": _shards}.get(request.page)
-    return Answer.of(reduce(json.loads(handle(request).body))) if reduce else Answer(404)
+    return Response.of(reduce(json.loads(handle(request).body))) if reduce else Response(404)
 
 
 def _members(found: Any) -> Any:

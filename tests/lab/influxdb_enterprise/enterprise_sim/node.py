@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What both kinds of node have in common: a configuration, a command line, and work that they do again and again."""
+"""Configuration, command line and periodic jobs of meta and data nodes."""
 
 from __future__ import annotations
 
@@ -30,22 +30,22 @@ class Settings:
                     self._found[section, found["key"]] = found["value"]
 
     def text(self, section: str, key: str, default: str) -> str:
-        """Return a setting; the section of what stands at the top is empty."""
+        """Return a setting. Top-level settings have an empty section name."""
         return self._found.get((section, key), default)
 
     @property
     def hostname(self) -> str:
-        """By which the other nodes know this one."""
+        """The hostname that other nodes use."""
         return self.text("", "hostname", "") or socket.gethostname()
 
 
 def port(bind: str) -> int:
-    """Return that of an address to listen on, :8091 for example."""
+    """Return the port of a listen address such as :8091."""
     return int(bind.rpartition(":")[2])
 
 
 def config_path(arguments: Sequence[str], version: str) -> str:
-    """Return the path of the configuration that the command line names; `version` prints that and ends."""
+    """Return the configuration path from the command line. For `version`, print the version and exit."""
     if arguments[:1] == ["version"]:
         print(f"InfluxDB v{version} (git: lab)")
         sys.exit(0)
@@ -53,7 +53,7 @@ def config_path(arguments: Sequence[str], version: str) -> str:
 
 
 def repeat(work: Callable[[], None], pause: float) -> None:
-    """Do something in the background for as long as the process lives."""
+    """Run a job periodically in the background."""
 
     def loop() -> None:
         while True:
@@ -63,11 +63,11 @@ def repeat(work: Callable[[], None], pause: float) -> None:
     threading.Thread(target=loop, daemon=True).start()
 
 
-def wait_for_the_end() -> None:
-    """Return when somebody asks the process to end."""
+def wait_for_signal() -> None:
+    """Wait for a stop signal."""
     end = threading.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_signal: end.set())
-    # The kernel may hand the signal to another thread, and this one, which alone can act on it, would sleep on.
+    # A signal delivered to another thread would not wake the main thread.
     while not end.wait(1):
         pass

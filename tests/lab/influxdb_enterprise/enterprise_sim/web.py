@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HTTP, as both kinds of node serve it and ask each other with it."""
+"""The HTTP server and client of meta and data nodes."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-SILENT = (OSError, http.client.HTTPException, ValueError)
-"""What asking raises when nobody answers, or no node does."""
+REQUEST_ERRORS = (OSError, http.client.HTTPException, ValueError)
+"""The exceptions raised for a missing or invalid response."""
 
 
 @dataclass(frozen=True)
 class Request:
-    """What a client asks."""
+    """An HTTP request."""
 
     method: str
     path: str
-    """With its query."""
+    """Includes the query string."""
     headers: Mapping[str, str] = field(default_factory=dict)
     body: bytes = b""
     client: str = ""
-    """The address that it comes from."""
+    """The client's address."""
 
     @property
     def page(self) -> str:
@@ -37,28 +37,28 @@ class Request:
 
     @property
     def values(self) -> dict[str, str]:
-        """Those of the query, and of a form."""
+        """The query and form parameters."""
         form = self.headers.get("Content-Type", "").startswith("application/x-www-form-urlencoded")
         text = self.body.decode() if form else ""
         return dict([*parse_qsl(urlsplit(self.path).query), *parse_qsl(text)])
 
 
 @dataclass(frozen=True)
-class Answer:
-    """What it gets."""
+class Response:
+    """An HTTP response."""
 
     status: int
     body: bytes = b""
     headers: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, found: Any, status: int = 200) -> Answer:
-        """Return something as JSON."""
+    def of(cls, found: Any, status: int = 200) -> Response:
+        """Return a JSON response."""
         return cls(status, json.dumps(found).encode(), {"Content-Type": "application/json"})
 
 
-def serve(address: tuple[str, int], handle: Callable[[Request], Answer], version: str) -> ThreadingHTTPServer:
-    """Answer requests in the background, each with the release in a header."""
+def serve(address: tuple[str, int], handle: Callable[[Request], Response], version: str) -> ThreadingHTTPServer:
+    """Serve requests in the background, adding a version header."""
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
@@ -87,22 +87,22 @@ def serve(address: tuple[str, int], handle: Callable[[Request], Answer], version
     return server
 
 
-def ask(address: str, request: Request, timeout: float = 1.0) -> Answer:
-    """Ask a node at host:port; raises one of SILENT where nobody answers."""
+def send_request(address: str, request: Request, timeout: float = 1.0) -> Response:
+    """Send a request to host:port. Raise one of REQUEST_ERRORS if there is no response."""
     connection = http.client.HTTPConnection(address, timeout=timeout)
     try:
         connection.request(request.method, request.path, request.body, dict(request.headers))
         response = connection.getresponse()
         kept = {name: value for name, value in response.getheaders() if name in ("Content-Type", "Content-Encoding")}
-        return Answer(response.status, response.read(), kept)
+        return Response(response.status, response.read(), kept)
     finally:
         connection.close()
 
 
-def told(address: str, path: str, given: Any = None) -> Any:
-    """Return the JSON that a node answers; given is sent to it as JSON. Raises one of SILENT where it answers something else."""
+def request_json(address: str, path: str, given: Any = None) -> Any:
+    """Send `given` as JSON and return the decoded response. Raise one of REQUEST_ERRORS for any other response."""
     body = b"" if given is None else json.dumps(given).encode()
-    answer = ask(address, Request("GET" if given is None else "POST", path, {}, body))
+    answer = send_request(address, Request("GET" if given is None else "POST", path, {}, body))
     if answer.status != 200:
         raise ValueError(f"{address}{path} answers {answer.status}: {answer.body.decode()}")
     return json.loads(answer.body)

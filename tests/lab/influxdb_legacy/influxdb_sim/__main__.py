@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 def serve(node):
     # type: (Node) -> None
-    """Start, join the cluster, open the ports; the API's is the last, so that it tells that all is done."""
+    """Start, join the cluster and open the ports. The API port opens last and so signals readiness."""
     config = node.config
     api = config.get("api", "port", 8086)
     admin = config.get("admin", "port", 8083)
@@ -110,7 +110,7 @@ def main():
     try:
         config = Config(options.config)
     except (EnvironmentError, ValueError) as error:
-        # The real server ends like this too: two lines, and the exit code of success.
+        # Like the real server, log two lines and exit with 0.
         print("Couldn't parse the configuration file %s\n%s" % (options.config, error))
         return
     _run(release, config, options.pidfile)
@@ -130,7 +130,7 @@ def _run(release, config, pidfile):
         _die(panic)
     except (ApiError, EnvironmentError, ValueError) as error:
         sys.exit("influxdb: %s" % error)
-    # Without a limit, a signal that another thread is given would not wake this one, which alone handles it.
+    # Without a timeout, a signal delivered to another thread would not wake the main thread.
     while not stop.wait(0.2):
         pass
 

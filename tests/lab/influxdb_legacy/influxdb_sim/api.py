@@ -30,7 +30,7 @@ HEADERS = {
 
 
 class Api:
-    """Finds the handler of a request, and asks who sends it."""
+    """Routes and authenticates requests."""
 
     def __init__(self, node):
         # type: (Node) -> None
@@ -99,7 +99,7 @@ class Api:
         found = [route for route in self._routes if _matches(route[1], request.parts)]
         if not found:
             raise ApiError(404, "404 page not found\n")
-        # A name in the path is taken for one only where no route has that word.
+        # Literal path segments take precedence over parameters.
         found.sort(key=lambda route: sum(part.startswith(":") for part in route[1]))
         for method, path, handler, who in found:
             if method == request.method:

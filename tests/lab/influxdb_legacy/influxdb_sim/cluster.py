@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How servers speak to each other: JSON over HTTP, on the ports of raft and of protobuf."""
+"""Communication between servers: JSON over HTTP on the raft and protobuf ports."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -27,7 +27,7 @@ TIMEOUT = 10
 
 def call(address, path, content):
     # type: (str, str, Any) -> Any
-    """Ask another server; ApiError where it cannot be reached or refuses."""
+    """Call another server. Raise ApiError if it is unreachable or rejects the call."""
     host, _colon, port = address.split("//")[-1].partition(":")
     connection = HTTPConnection(host, int(port), timeout=TIMEOUT)
     try:
@@ -61,7 +61,7 @@ class Raft:
 
     def replay(self):
         # type: () -> None
-        """Apply what the log holds. A command that panicked does so again."""
+        """Replay the log. A command that panicked does so again."""
         for name, arguments in self._entries:
             getattr(self._configuration, name)(**arguments)
 
@@ -72,7 +72,7 @@ class Raft:
 
     def propose(self, command, **arguments):
         # type: (str, Any) -> None
-        """Have all servers apply a command."""
+        """Apply a command on all servers."""
         if self.is_leader:
             with self._mutex:
                 self._append([[command, arguments]], to_peers=True)
@@ -83,7 +83,7 @@ class Raft:
 
     def join(self, seeds, raft, protobuf):
         # type: (List[str], str, str) -> None
-        """Become a server of the cluster that a seed belongs to."""
+        """Join a seed server's cluster."""
         arguments = {"name": self.name, "raft": raft, "protobuf": protobuf}
         content = {"command": "add_server", "arguments": arguments, "known": 0}
         for seed in seeds:
@@ -96,14 +96,14 @@ class Raft:
 
     def catch_up(self):
         # type: () -> None
-        """Ask the leader for what was said while this server was down."""
+        """Fetch from the leader the entries missed while this server was down."""
         if not self.is_leader:
             known = len(self._entries)
             self.receive(known, call(self._leader, "/entries", {"known": known}))
 
     def answer(self, path, content):
         # type: (str, Any) -> Any
-        """What another server asks or tells."""
+        """Handle a call from another server."""
         if path == "/append":
             return self.receive(content["known"], content["entries"])
         if path == "/propose":
@@ -112,7 +112,7 @@ class Raft:
 
     def receive(self, known, entries):
         # type: (int, List[Any]) -> int
-        """Take over what is new; returns how many entries this server has, which shows the leader a gap."""
+        """Append new entries. Return the log's length, from which the leader detects gaps."""
         with self._mutex:
             if known <= len(self._entries):
                 self._append(entries[len(self._entries) - known :], to_peers=False)
@@ -120,7 +120,7 @@ class Raft:
 
     def wait_until_applied(self):
         # type: () -> None
-        """Let a command end whose effect is known already, while the shards that it makes are not open yet."""
+        """Wait for the current command, whose effect can be visible before its shards are open."""
         with self._mutex:
             return
 
@@ -148,25 +148,25 @@ class Raft:
                 os.fsync(stream.fileno())
             self._entries.append(entry)
             if to_peers:
-                self._tell_peers()
+                self._notify_peers()
             getattr(self._configuration, entry[0])(**entry[1])
             self._applied()
 
-    def _tell_peers(self):
+    def _notify_peers(self):
         # type: () -> None
         for server in self._configuration.servers[1:]:
             total = len(self._entries)
             known = self._acknowledged.get(server["name"], total - 1)
             try:
-                found = self._tell(server, known)
+                found = self._notify(server, known)
                 if found < total:
-                    found = self._tell(server, found)
+                    found = self._notify(server, found)
                 self._acknowledged[server["name"]] = found
             except ApiError:
-                # It asks for the rest when it is back.
+                # The server catches up when it restarts.
                 continue
 
-    def _tell(self, server, known):
+    def _notify(self, server, known):
         # type: (Dict[str, Any], int) -> int
         return call(server["raft"], "/append", {"known": known, "entries": self._entries[known:]})
 

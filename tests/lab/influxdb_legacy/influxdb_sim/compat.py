@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Python 2.7 and Python 3 have under different names."""
+"""Compatibility between Python 2.7 and 3."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -31,7 +31,7 @@ else:
 
 
 TEXT = type("")
-"""The type of text, which is what a literal is here."""
+"""The Unicode string type."""
 
 __all__ = [
     "TEXT",

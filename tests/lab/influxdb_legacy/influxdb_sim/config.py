@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The configuration file: as much of TOML as the vendor's files use."""
+"""Parses the subset of TOML that the vendor's configuration files use."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -24,7 +24,7 @@ COMMENT = re.compile(r"^((?:[^\"#]|\"[^\"]*\")*)#.*")
 
 
 class Config:
-    """Settings by section and name; what is not known is ignored, as the real server does."""
+    """Settings by section and name. Unknown ones are ignored, as in the real server."""
 
     def __init__(self, path):
         # type: (str) -> None
@@ -63,12 +63,12 @@ class Config:
     @property
     def connect_strings(self):
         # type: () -> Tuple[str, str]
-        """Where the others find this server's raft and its data."""
+        """Return this server's raft and protobuf addresses."""
         return "http://%s:%d" % (self.hostname, self.raft_port), "%s:%d" % (self.hostname, self.protobuf_port)
 
     def shard_duration(self, kind):
         # type: (str) -> int
-        """Microseconds of a shard of 0.7, whose kinds are short-term and long-term."""
+        """Return the duration of a short-term or long-term 0.7 shard in microseconds."""
         usual = {"short-term": "7d", "long-term": "30d"}[kind]
         return durations.microseconds(self.get("sharding.%s" % kind, "duration", usual))
 
@@ -80,7 +80,7 @@ class Config:
 
 def parse(text):
     # type: (str) -> Dict[str, Dict[str, Any]]
-    """The settings of each section; ValueError where a line is none."""
+    """Return the settings by section. Raise ValueError for an invalid line."""
     section = {}  # type: Dict[str, Any]
     sections = {"": section}
     for number, line in enumerate(text.splitlines(), 1):

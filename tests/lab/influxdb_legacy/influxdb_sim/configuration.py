@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the cluster knows of itself: the state that raft's commands make. Each method is a command of that name."""
+"""The cluster's raft state machine. Each command is a method of the same name."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -25,7 +25,7 @@ SPACE_COMMANDS = ("create_space", "update_space", "remove_space")
 
 
 class Configuration:
-    """Databases, users, servers, shards, and from 0.8 on shard spaces, the last created of a database first."""
+    """Databases, users, servers, shards and, from 0.8, shard spaces (newest first)."""
 
     def __init__(self, log):
         # type: (Log) -> None
@@ -50,19 +50,19 @@ class Configuration:
 
     def matching_space(self, database, series):
         # type: (str, str) -> Optional[Dict[str, Any]]
-        """The first space whose regex matches: none warns of those that it hides."""
+        """Return the first space whose regex matches. Shadowed spaces cause no warning."""
         spaces = self.spaces.get(database, [])
         return next(iter([space for space in spaces if regex(space["regex"]).search(series)]), None)
 
     @property
     def _shards(self):
         # type: () -> List[Dict[str, Any]]
-        """All of them, while others may come."""
+        """Return a copy of the shard list, which may grow concurrently."""
         return sorted(self.shards.values(), key=lambda shard: shard["id"])
 
     def shards_of(self, database):
         # type: (str) -> List[Dict[str, Any]]
-        """The shards that may hold points of a database, the latest first; before 0.8 all databases share all."""
+        """The shards that may hold points of a database, newest first; before 0.8 all databases share all."""
         found = [shard for shard in self._shards if shard["database"] in (None, database)]
         return sorted(found, key=lambda shard: (-shard["start"], shard["id"]))
 
@@ -77,7 +77,7 @@ class Configuration:
 
     def expired(self, database, now):
         # type: (str, float) -> List[int]
-        """The shards of a database that are older than their space keeps them."""
+        """Return a database's shards that are past their space's retention."""
         found = []
         for space in self.spaces.get(database, []):
             kept = durations.retention(space["retentionPolicy"])
@@ -133,7 +133,7 @@ class Configuration:
 
     def add_shard(self, database, space, start, end, copies):
         # type: (Optional[str], str, int, int, int) -> None
-        """A shard on the next servers in turn; before 0.8, it belongs to no database and `space` is its kind."""
+        """Add a shard, assigning servers round-robin. Before 0.8 it has no database and `space` is its kind."""
         if self.shard_at(database, space, start * durations.SECOND):
             return
         self._last_shard += 1
@@ -166,7 +166,7 @@ class Configuration:
 
     def remove_space(self, database, name):
         # type: (str, str) -> None
-        """Remove a space and its shards. One that is not there is a nil pointer where the database has others."""
+        """Remove a space and its shards. An unknown space causes a nil pointer panic if the database has others."""
         place = "cluster.(*ClusterConfiguration).RemoveShardSpace:1291"
         self._log.info(place, "Dropping shard space %s on db %s" % (name, database))
         spaces = self.spaces.get(database, [])
@@ -185,7 +185,7 @@ def _is_of(shard, database, space):
 
 def regex(text):
     # type: (str) -> Any
-    """A regular expression as it stands in a space or a query: /.../, /.../i or bare."""
+    """Compile a regular expression written as /.../, /.../i or without delimiters."""
     found = re.match("^/(.*)/(i?)$", text, re.DOTALL)
     bare, ignore_case = found.groups() if found else (text, "")
     return re.compile(bare, re.IGNORECASE if ignore_case else 0)
@@ -193,7 +193,7 @@ def regex(text):
 
 def go_date(second):
     # type: (int) -> str
-    """A time as the log tells it."""
+    """Format a time as in the log."""
     moment = time.gmtime(second)
     return "%s %d %s" % (
         time.strftime("%a %b", moment),

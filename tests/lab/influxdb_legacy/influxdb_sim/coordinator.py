@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where points are written, and where they are found: in the shards of this server and of the others."""
+"""Routes writes and queries to local and remote shards."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -24,13 +24,13 @@ if TYPE_CHECKING:
     from influxdb_sim.node import Node  # noqa: F401 (read by type comments)
 
 LONG_TERM_SERIES = re.compile("^[A-Z]")
-# A database with one series, beside others that made 19 shards, was not listed by 0.7.3; beside 13 shards one with two
-# was. What the real one goes by is not known.
+# The real 0.7.3 did not list a database with one series among 19 shards, but listed one with two series among 13. The
+# actual rule is unknown.
 LISTED_SHARDS = 16
 
 
 class Coordinator:
-    """What the API and the migration do with data."""
+    """The data operations of the API and the migration."""
 
     def __init__(self, node):
         # type: (Node) -> None
@@ -39,46 +39,45 @@ class Coordinator:
 
     def write(self, database, series, points):
         # type: (str, str, List[Point]) -> None
-        """Add points to the shards of their times, the latest first, each of which is made where it is missing."""
+        """Write points to their shards, newest first, creating missing shards."""
         batches = OrderedDict()  # type: Dict[int, List[Point]]
         for point in sorted(points, key=lambda point: -point[0]):
             batches.setdefault(self._shard(database, series, point[0])["id"], []).append(point)
         for number, batch in batches.items():
             content = {"shards": [number], "series": [database, series], "points": batch}
             for server in self._configuration.shards[number]["servers"]:
-                self._ask(server, "/write", content)
+                self._call(server, "/write", content)
 
     def names(self, database):
         # type: (str) -> List[str]
         """The series of a database, those of the latest shards first."""
-        listed = self._ask_all(self._configuration.shards_of(database), "/names", {"database": database})
+        listed = self._call_all(self._configuration.shards_of(database), "/names", {"database": database})
         return list(OrderedDict.fromkeys(name for names in listed for name in names))
 
     def listed_names(self, database):
         # type: (str) -> List[str]
-        """What `list series` of 0.7.3 finds: nothing at all, for some databases."""
+        """Return the result of `list series` in 0.7.3, which is wrongly empty for some databases."""
         names = self.names(database)
         return [] if len(names) == 1 and len(self._configuration.shards) > LISTED_SHARDS else names
 
     def points(self, database, series, names, start, end):
         # type: (str, str, List[str], int, int) -> List[Point]
-        """The points of a series, the latest first. names: those of all series that the same question is about."""
-        found = self._ask_all(
+        """Return a series' points, newest first. `names` lists all series in the query."""
+        found = self._call_all(
             self.shards_between(database, names, start, end), "/points", {"series": [database, series]}
         )
         return sorted((point for points in found for point in points), key=lambda point: (-point[0], -point[1]))
 
     def columns(self, database, series, names):
         # type: (str, str, List[str]) -> Set[str]
-        """All that a series ever had."""
+        """Return every column that a series has ever had."""
         return {column for point in self.points(database, series, names, -FOREVER, FOREVER) for column in point[2]}
 
     def shards_between(self, database, names, start, end):
         # type: (str, List[str], int, int) -> List[Dict[str, Any]]
-        """The shards that a question about these series and times is for.
+        """Return the shards that a query for these series and times reads.
 
-        0.8 halves the list, the latest first, until it has found where such shards begin and end. Among shards of several lengths it so
-        misses some.
+        0.8 uses a binary search, which misses some shards if their durations differ.
         """
         shards = self._readable(database, names)
         if not self._node.release.has_spaces:
@@ -88,7 +87,7 @@ class Coordinator:
 
     def _readable(self, database, names):
         # type: (str, List[str]) -> List[Dict[str, Any]]
-        """The shards in which points are looked for: in 0.8 only those of the space that comes first for a name, wherever points are."""
+        """Return the shards to read. 0.8 reads only the first matching space, even if others have points."""
         shards = self._configuration.shards_of(database)
         if not self._node.release.has_spaces:
             return shards
@@ -101,11 +100,11 @@ class Coordinator:
         """Remove points of one series or of all, on all servers."""
         content = {"database": database, "name": series, "start": start, "end": end}
         for server in self._configuration.servers:
-            self._ask(server["id"], "/delete", content)
+            self._call(server["id"], "/delete", content)
 
     def answer(self, path, content):
         # type: (str, Dict[str, Any]) -> Any
-        """What this server or another one asks of this one's shards."""
+        """Handle a call to this server's shards."""
         store = self._node.datastore
         if path == "/delete":
             return store.delete(content["database"], content["name"], content["start"], content["end"])
@@ -141,7 +140,7 @@ class Coordinator:
 
     def _place(self, database, series):
         # type: (str, str) -> Tuple[Optional[str], str, int, int]
-        """The database and the space (before 0.8: the kind) of a series' shards, how long they are, how many copies."""
+        """Return a series' database, space (before 0.8, kind), shard duration and replication factor."""
         if not self._node.release.has_spaces:
             kind = LONG if LONG_TERM_SERIES.match(series) else SHORT
             copies = self._node.config.get("sharding", "replication-factor", 1)
@@ -155,23 +154,23 @@ class Coordinator:
         duration = durations.microseconds(space["shardDuration"] or "7d")
         return database, space["name"], duration, space["replicationFactor"]
 
-    def _ask(self, server, path, content):
+    def _call(self, server, path, content):
         # type: (int, str, Dict[str, Any]) -> Any
         if server == self._node.id:
             return self.answer(path, content)
         [address] = [known["protobuf"] for known in self._configuration.servers if known["id"] == server]
         return call(address, path, content)
 
-    def _ask_all(self, shards, path, content):
+    def _call_all(self, shards, path, content):
         # type: (List[Dict[str, Any]], str, Dict[str, Any]) -> List[Any]
-        """What there is of each shard, from a server that has it: this one where it does. Each server is asked once."""
+        """Read each shard from one replica, preferably the local one, with one call per server."""
         asked = OrderedDict()  # type: Dict[int, List[int]]
         for shard in shards:
             owner = min(shard["servers"], key=lambda server: server != self._node.id)
             asked.setdefault(owner, []).append(shard["id"])
         found = {}  # type: Dict[int, Any]
         for server, numbers in asked.items():
-            found.update(zip(numbers, self._ask(server, path, dict(content, shards=numbers))))
+            found.update(zip(numbers, self._call(server, path, dict(content, shards=numbers))))
         return [found[shard["id"]] for shard in shards]
 
 
@@ -187,7 +186,7 @@ def _is_over(shard, start):
 
 def _first(shards, holds):
     # type: (List[Dict[str, Any]], Callable[[Dict[str, Any]], bool]) -> int
-    """The place of the first shard for which something holds, if it holds for all after that one too, as Go's sort.Search finds it."""
+    """Return the index of the first matching shard by binary search, like Go's sort.Search."""
     low, high = 0, len(shards)
     while low < high:
         middle = (low + high) // 2
@@ -197,7 +196,7 @@ def _first(shards, holds):
 
 def default_space(database):
     # type: (str) -> Dict[str, Any]
-    """What 0.8 makes at the first write that no space matches."""
+    """Return the space that 0.8 creates for the first unmatched write."""
     return {
         "name": "default",
         "database": database,

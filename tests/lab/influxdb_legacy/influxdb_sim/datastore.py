@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shards of this server, each a folder with a number for its name."""
+"""This server's shards, one numbered directory each."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -23,7 +23,7 @@ OLD, NEW = "shard_db", "shard_db_v2"
 
 
 class Datastore:
-    """The opened shards below one folder; with an engine, each has a file that names it."""
+    """The open shards in a directory. If an engine is given, each shard records it in a file."""
 
     def __init__(self, folder, engine, log):
         # type: (str, Optional[str], Log) -> None
@@ -42,7 +42,7 @@ class Datastore:
 
     def open(self, number):
         # type: (int) -> None
-        """Open a shard, which is made where it is missing."""
+        """Open or create a shard."""
         path = self._path(number)
         place = "datastore.(*ShardDatastore).GetOrCreateShard:162"
         self._log.info(place, "DATASTORE: opening or creating shard %s" % path)
@@ -53,7 +53,7 @@ class Datastore:
 
     def remove(self, number):
         # type: (int) -> None
-        """Close a shard and remove its folder."""
+        """Close a shard and remove its directory."""
         self._shards.pop(number).close()
         shutil.rmtree(self._path(number))
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two kinds of durations: Go's, which `pause` is, and InfluxDB's own in shard spaces, configurations and queries."""
+"""Parses Go durations, used by `pause`, and InfluxDB durations, used everywhere else."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -33,7 +33,7 @@ OWN = re.compile("([0-9]+(?:\\.[0-9]+)?)(ms|[usmhdwy])")
 
 def go_seconds(text):
     # type: (str) -> float
-    """Seconds of a duration as Go's time.ParseDuration takes it; a bare u is no unit there."""
+    """Parse a duration like Go's time.ParseDuration, which has no unit "u", and return seconds."""
     unsigned = text[1:] if text[:1] in ("-", "+") else text
     if unsigned == "0":
         return 0
@@ -45,7 +45,7 @@ def go_seconds(text):
 
 def microseconds(text):
     # type: (str) -> int
-    """A duration of InfluxDB's own; one of a single character makes the real parser panic."""
+    """Parse an InfluxDB duration. A single character makes the real parser panic."""
     if len(text) == 1:
         raise HandlerPanic("runtime error: slice bounds out of range")
     found = OWN.match(text)
@@ -56,5 +56,5 @@ def microseconds(text):
 
 def retention(text):
     # type: (str) -> Optional[int]
-    """Microseconds of a retention policy, None for ever."""
+    """Return a retention period in microseconds, or None for infinite."""
     return None if text in ("", "inf") else microseconds(text)

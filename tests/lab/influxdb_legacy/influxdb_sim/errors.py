@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How a request ends that does not succeed."""
+"""The ways in which a request can fail."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -9,7 +9,7 @@ __metaclass__ = type
 
 
 class ApiError(Exception):
-    """An answer in plain text with a status other than 200."""
+    """A response in plain text with a status other than 200."""
 
     def __init__(self, status, text):
         # type: (int, str) -> None
@@ -18,7 +18,7 @@ class ApiError(Exception):
 
 
 class HandlerPanic(Exception):
-    """A panic while a request is served: Go's server drops the connection without an answer and goes on."""
+    """A panic while a request is served: Go's server drops the connection without a response and goes on."""
 
 
 class Panic(Exception):

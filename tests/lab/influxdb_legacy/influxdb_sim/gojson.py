@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""JSON as Go's encoding/json writes it, and says that it cannot be read."""
+"""JSON output and error messages in the format of Go's encoding/json."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -22,7 +22,7 @@ HTML = (("<", "\\u003c"), (">", "\\u003e"), ("&", "\\u0026"))
 
 def dumps(value):
     # type: (Any) -> str
-    """Compact, letters as they are; keys in order in an OrderedDict, else sorted as those of a Go map."""
+    """Encode compactly, without escaping non-ASCII letters. Keys are sorted, except in an OrderedDict."""
     if isinstance(value, dict):
         names = value if isinstance(value, OrderedDict) else sorted(value)
         return "{%s}" % ",".join("%s:%s" % (_text(name), dumps(value[name])) for name in names)
@@ -45,7 +45,7 @@ def _text(value):
 
 def _number(value):
     # type: (float) -> str
-    """The shortest digits that give the number again, with an exponent only where it is very large or small."""
+    """Return the shortest round-trip form, with an exponent only for very large or small numbers."""
     if value == int(value) and abs(value) < 1e21:
         digits = repr(value)
         mantissa, _e, exponent = digits.partition("e")
@@ -58,17 +58,17 @@ def _number(value):
 
 def loads(content):
     # type: (bytes) -> Any
-    """The value, with every number a float as Go has it; ValueError with Go's words where it is none."""
+    """Decode with all numbers as floats. Raise ValueError with Go's message for invalid input."""
     text = content.decode("utf-8", "replace")
     if not text.strip():
         raise ValueError("EOF")
     try:
         return json.loads(text, parse_int=float)
     except ValueError as error:
-        raise ValueError(_complaint(text, TEXT(error)))
+        raise ValueError(_error_message(text, TEXT(error)))
 
 
-def _complaint(text, error):
+def _error_message(text, error):
     # type: (str, str) -> str
     found = re.search("char ([0-9]+)", error)
     position = int(found.group(1)) if found else 0

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What handlers of the API have in common."""
+"""Shared code of the API handlers."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from influxdb_sim.server import Request  # noqa: F401 (read by type comments)
 
 
-class Part:
-    """Some of the handlers, and what they work on."""
+class HandlerGroup:
+    """Base class for a group of handlers."""
 
     def __init__(self, node):
         # type: (Node) -> None
@@ -33,7 +33,7 @@ class Part:
 
 def content(request):
     # type: (Request) -> Any
-    """What is in the body."""
+    """Return the decoded request body."""
     try:
         return gojson.loads(request.body)
     except ValueError as error:

@@ -14,7 +14,7 @@ from collections import OrderedDict
 from influxdb_sim import durations, gojson
 from influxdb_sim.configuration import LONG, SHORT, regex
 from influxdb_sim.errors import ApiError
-from influxdb_sim.handlers import Part
+from influxdb_sim.handlers import HandlerGroup
 from influxdb_sim.server import Request, Response  # noqa: F401 (read by type comments)
 
 TYPE_CHECKING = False
@@ -24,8 +24,8 @@ if TYPE_CHECKING:
 SPACE_FIELDS = ("name", "database", "regex", "retentionPolicy", "shardDuration", "replicationFactor", "split")
 
 
-class Cluster(Part):
-    """Servers, shards, and what is done with all of them."""
+class Cluster(HandlerGroup):
+    """Handlers for servers, shards and the migration."""
 
     def servers(self, _request):
         # type: (Request) -> Response
@@ -56,7 +56,7 @@ class Cluster(Part):
 
     def migrate(self, request):
         # type: (Request) -> Response
-        """The body of a refusal is an error that was put into JSON, which has nothing to show."""
+        """Start a migration. A rejection's body is a Go error encoded as JSON, and so has no message."""
         try:
             pause = durations.go_seconds(request.query.get("pause") or "100ms")
         except ValueError:
@@ -81,8 +81,8 @@ class Cluster(Part):
         return shown
 
 
-class ShardSpaces(Part):
-    """Where the shards of a database are put, and how long they are kept."""
+class ShardSpaces(HandlerGroup):
+    """Handlers for shard spaces."""
 
     def all(self, _request):
         # type: (Request) -> Response
@@ -113,7 +113,7 @@ class ShardSpaces(Part):
 
     def _space(self, request, database, name):
         # type: (Request, str, str) -> Dict[str, Any]
-        """The space that a request describes, in full: what it leaves out is not kept."""
+        """Build a complete space from a request. Omitted fields do not keep their previous values."""
         try:
             wanted = gojson.loads(request.body)
         except ValueError as error:
@@ -140,7 +140,9 @@ def _validate(space):
     try:
         regex(space["regex"])
     except re.error as error:
-        raise ApiError(400, "Error parsing regex: error parsing regexp: %s" % _complaint(space["regex"], "%s" % error))
+        raise ApiError(
+            400, "Error parsing regex: error parsing regexp: %s" % _error_message(space["regex"], "%s" % error)
+        )
     try:
         durations.retention(space["retentionPolicy"])
         durations.microseconds(space["shardDuration"] or "7d")
@@ -148,9 +150,9 @@ def _validate(space):
         raise ApiError(400, "%s" % error)
 
 
-def _complaint(text, error):
+def _error_message(text, error):
     # type: (str, str) -> str
-    """Go's words for the mistake that was recorded; others are in those of Python."""
+    """Return Go's message for the recorded error, and Python's for others."""
     bare = text.strip("/")
     if "unterminated character set" in error or "unexpected end of regular expression" in error:
         return "missing closing ]: `%s`" % bare[bare.rfind("[") :]

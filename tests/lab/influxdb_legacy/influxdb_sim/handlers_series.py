@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Points, in and out."""
+"""The API for writing and querying points."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -13,7 +13,7 @@ from collections import OrderedDict
 from influxdb_sim import durations
 from influxdb_sim import query as language
 from influxdb_sim.errors import ApiError
-from influxdb_sim.handlers import Part, content
+from influxdb_sim.handlers import HandlerGroup, content
 from influxdb_sim.server import Request, Response  # noqa: F401 (read by type comments)
 
 TYPE_CHECKING = False
@@ -24,8 +24,8 @@ PRECISIONS = {"s": durations.SECOND, "m": 1000, "ms": 1000, "u": 1}
 LISTED = "list_series_result"
 
 
-class Series(Part):
-    """Points, in and out."""
+class Series(HandlerGroup):
+    """Handlers for writes and queries."""
 
     def write(self, request, db):
         # type: (Request, str) -> Response
@@ -73,7 +73,7 @@ class Series(Part):
         points = self._node.coordinator.points
         tables = [(name,) + query.table(points(database, name, names, query.start, query.end)) for name in names]
         if query.into:
-            self._go_on(database, text, query, tables)
+            self._make_continuous(database, text, query, tables)
             return []
         return [
             _result(name, columns, [[row[0] // precision] + row[1:] for row in rows])
@@ -83,7 +83,7 @@ class Series(Part):
 
     def _look_up(self, database, query, names):
         # type: (str, language.Query, List[str]) -> None
-        """0.8 refuses a question if it has no shard to ask, or if a single one of the series never had a column, in whatever shard."""
+        """0.8 rejects a query if no shard matches, or if any of its series has never had a column."""
         release, coordinator = self._node.release, self._node.coordinator
         if not names and not query.is_regex:
             raise ApiError(400, release.unknown_series(query.series))
@@ -96,9 +96,9 @@ class Series(Part):
                 if column not in language.KEYS and column not in coordinator.columns(database, name, names):
                     raise ApiError(400, "Field %s doesn't exist in series %s" % (column, name))
 
-    def _go_on(self, database, text, query, tables):
+    def _make_continuous(self, database, text, query, tables):
         # type: (str, str, language.Query, List[Any]) -> None
-        """Make a query a continuous one: what it finds now is written now, and what comes later never."""
+        """Create a continuous query. It runs once, now, and never sees later points."""
         self._raft.propose("create_query", database=database, query=text)
         for _name, columns, rows in tables if query.interval else []:
             points = [(row[0], 1, dict(zip(columns[1:], row[1:]))) for row in rows]
@@ -137,7 +137,7 @@ def _precision(request):
 
 def _point(columns, row, precision, now):
     # type: (List[str], List[Any], int, int) -> Any
-    """Time in microseconds, sequence number (0 where there is none yet), values without those that are null."""
+    """Time in microseconds, sequence number (0 if there is none yet), values without those that are null."""
     values = {name: value for name, value in zip(columns, row) if value is not None}
     moment = values.pop("time", None)
     number = int(values.pop("sequence_number", 0))

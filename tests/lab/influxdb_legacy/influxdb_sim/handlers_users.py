@@ -11,7 +11,7 @@ from collections import OrderedDict
 
 from influxdb_sim import users
 from influxdb_sim.errors import ApiError
-from influxdb_sim.handlers import Part, content
+from influxdb_sim.handlers import HandlerGroup, content
 from influxdb_sim.server import Request, Response  # noqa: F401 (read by type comments)
 
 TYPE_CHECKING = False
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 
 
-class Databases(Part):
+class Databases(HandlerGroup):
     """Databases and their users."""
 
     def all(self, _request):
@@ -92,8 +92,8 @@ class Databases(Part):
         return OrderedDict((field, user[field]) for field in ("name", "isAdmin") + rights)
 
 
-class ClusterAdmins(Part):
-    """Those who may do everything."""
+class ClusterAdmins(HandlerGroup):
+    """Handlers for cluster administrators."""
 
     def all(self, _request):
         # type: (Request) -> Response

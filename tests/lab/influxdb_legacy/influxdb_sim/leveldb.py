@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One shard on the disk: files named and replaced as LevelDB does it, which hold JSON lines instead."""
+"""A shard on disk: JSON lines in files that are named and rotated like LevelDB's."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -25,12 +25,12 @@ if TYPE_CHECKING:
 
 TABLE = re.compile(r"([0-9]{6})\.ldb$")
 LOG = re.compile(r"([0-9]{6})\.log$")
-# What follows the server's id in the sequence numbers that it gives.
+# The part of a sequence number that follows the server id.
 STRIDE = 10000
 
 
 class Shard:
-    """A folder, opened: reading it replaces its files, as LevelDB's recovery does, and keeps others from opening it."""
+    """An open, locked shard directory. Opening rewrites its files, as LevelDB's recovery does."""
 
     def __init__(self, folder):
         # type: (str) -> None
@@ -76,7 +76,7 @@ class Shard:
 
     def points(self, series):
         # type: (Series) -> List[Point]
-        """The points of a series, the latest first."""
+        """The points of a series, newest first."""
         with self._mutex:
             found = self._points.get(series, {})
             return [(key[0], key[1], found[key]) for key in sorted(found, reverse=True)]
@@ -109,7 +109,7 @@ class Shard:
 
     def _recover(self):
         # type: () -> Any
-        """Read the folder, and replace its log by a table and an empty log."""
+        """Read the directory, and replace its log by a table and an empty log."""
         names = sorted(os.listdir(self._folder))
         if "CURRENT" in names:
             self._require_manifest()
@@ -128,7 +128,7 @@ class Shard:
 
     def _records(self, name):
         # type: (str) -> Iterator[Dict[str, Any]]
-        """What a file holds; a line that a kill cut off, or that is damaged, is passed over without a word."""
+        """Read a file's records, silently skipping truncated or damaged lines."""
         with io.open(os.path.join(self._folder, name), "rb") as stream:
             for line in stream:
                 try:

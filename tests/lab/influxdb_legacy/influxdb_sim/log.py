@@ -14,11 +14,11 @@ PROJECT = "github.com/influxdb/influxdb/"
 
 
 class Log:
-    """Lines with the places in the vendor's sources that write them, because people search for those too."""
+    """Writes log lines with the vendor's source locations, which people also search for."""
 
     def __init__(self, path):
         # type: (str) -> None
-        # Without a buffer, and opened to append: lines of several threads do not mix.
+        # Unbuffered append mode keeps the lines of different threads apart.
         self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
 
     def info(self, place, text):

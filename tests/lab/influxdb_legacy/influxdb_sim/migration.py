@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The migration of the shards of 0.7, as 0.8.0 to 0.8.3 have it: what goes wrong is logged, and the shard marked as done."""
+"""The shard migration of 0.8.0 to 0.8.3. After an error it logs it and still marks the shard as done."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -30,7 +30,7 @@ PLACE = "migration.(*DataMigrator)."
 
 
 class Migrator:
-    """At most one migration at a time, of this server's own folder only."""
+    """At most one migration at a time, of this server's own directory only."""
 
     def __init__(self, node):
         # type: (Node) -> None
@@ -40,7 +40,7 @@ class Migrator:
 
     def start(self, pause):
         # type: (float) -> bool
-        """Begin in the background; False where one is running."""
+        """Start in the background. Return False if a migration is running."""
         if not self._running.acquire(False):
             return False
         thread = threading.Thread(target=self._run, args=(pause,))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One server: what it knows, what it stores, and how it starts."""
+"""One server: its state, storage and startup."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -33,7 +33,7 @@ SHARED = "/opt/influxdb/shared"
 
 
 class Node:
-    """The parts of a server, which find each other here."""
+    """Holds a server's components."""
 
     def __init__(self, release, config):
         # type: (Release, Config) -> None
@@ -59,7 +59,7 @@ class Node:
 
     def replay(self):
         # type: () -> None
-        """Become what the files say."""
+        """Restore the state from disk."""
         self.log.info(
             "main.main:128",
             "Starting Influx Server %s bound to %s..." % (self.release.version, self.config.bind_address),
@@ -75,7 +75,7 @@ class Node:
 
     def join(self):
         # type: () -> None
-        """Take the place in the cluster, while its port of raft is open already."""
+        """Join the cluster. The raft port must already be open."""
         raft, protobuf = self.config.connect_strings
         server = self.configuration.server(self.raft.name)
         seeds = [seed for seed in self.config.seeds if "http://%s" % seed != raft]
@@ -91,7 +91,7 @@ class Node:
 
     def sweep(self):
         # type: () -> None
-        """Remove expired shards again and again: those of one database at a time, and not of a chosen one."""
+        """Periodically remove the expired shards of one arbitrary database."""
         while True:
             time.sleep(self.config.retention_sweep_period)
             databases = list(self.configuration.spaces)
@@ -109,7 +109,7 @@ class Node:
 
     def _open_wal(self):
         # type: () -> None
-        """Files that hold nothing: what is acknowledged is in the shards."""
+        """Create empty WAL files. Acknowledged writes go straight to the shards."""
         if not os.path.isdir(self._wal):
             os.makedirs(self._wal, 0o755)
         for name in ("log.1", "index.1"):
@@ -117,7 +117,7 @@ class Node:
 
     def _rejoin(self, server, raft, protobuf):
         # type: (Dict[str, Any], str, str) -> None
-        """Hear of what happened meanwhile, and tell of a changed address."""
+        """Catch up with the cluster and announce a changed address."""
         try:
             self.raft.catch_up()
             if (server["raft"], server["protobuf"]) != (raft, protobuf):
@@ -130,7 +130,7 @@ class Node:
 
     def _applied(self):
         # type: () -> None
-        """Have the shards that the configuration says this server has."""
+        """Synchronize the local shards with the cluster configuration."""
         shards = self.configuration.shards
         for number in sorted(set(shards) - set(self._seen)):
             self._add(shards[number])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The query language, as far as it is needed to look at data, to compare it and to remove it."""
+"""The subset of the query language needed to read, compare and delete data."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -77,7 +77,7 @@ class Query:
 
     def table(self, points):
         # type: (List[Point]) -> Tuple[List[str], List[List[Any]]]
-        """Names of columns, and rows with times in microseconds; the points come with the latest first."""
+        """Names of columns, and rows with times in microseconds; the points come with newest first."""
         points = [point for point in points if self._keeps(point)]
         if self.ascending:
             points.reverse()
@@ -117,7 +117,7 @@ class Query:
 
 def parse(text, now):
     # type: (str, float) -> Query
-    """A statement as a query; ValueError where it is not understood."""
+    """Parse a statement. Raise ValueError if it is unsupported."""
     return _Parser(text, now).query()
 
 
@@ -208,7 +208,7 @@ class _Parser:
         if column != "time":
             query.conditions.append((column, sign, self._value()))
             return
-        moment = self._moment()
+        moment = self._timestamp()
         # The real 0.7.3 and 0.8.3 include both bounds.
         if sign[0] in ">=":
             query.start = max(query.start, moment)
@@ -227,7 +227,7 @@ class _Parser:
             raise self._error()
         return token
 
-    def _moment(self):
+    def _timestamp(self):
         # type: () -> int
         """A time in microseconds: a number, a date, or now() and a span."""
         kind, token = self.kind, self.token

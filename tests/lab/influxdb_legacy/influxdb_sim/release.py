@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the releases differ in."""
+"""Differences between the simulated versions."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -11,7 +11,7 @@ COMMITS = {"0.7.3": "216a3eb21d", "0.8.3": "fbf9a47405", "0.8.8": "afde71eb17"}
 
 
 class Release:
-    """One program is all releases."""
+    """The features of one version."""
 
     def __init__(self, version):
         # type: (str) -> None
@@ -23,7 +23,7 @@ class Release:
     @property
     def banner(self):
         # type: () -> str
-        """What the program and every answer say."""
+        """The version string in the binary's output and in every response."""
         return "InfluxDB v%s (git: %s) (leveldb: 1.15)" % (self.version, COMMITS[self.version])
 
     @property
@@ -41,13 +41,13 @@ class Release:
     @property
     def lists_queries(self):
         # type: () -> bool
-        """Whether there is /db/NAME/continuous_queries; the statement is there in any case."""
+        """Whether /db/NAME/continuous_queries exists. The statement exists in all versions."""
         return self._number < (0, 8, 4)
 
     @property
     def shows_states(self):
         # type: () -> bool
-        """Whether /cluster/servers tells the state of each."""
+        """Whether /cluster/servers reports each server's state."""
         return (0, 8) <= self._number < (0, 8, 6)
 
     @property
@@ -58,5 +58,5 @@ class Release:
 
     def unknown_series(self, series):
         # type: (str) -> str
-        """What a query for a series that is not there is told from 0.8 on."""
+        """The error for a query on an unknown series, from 0.8 on."""
         return "Couldn't look up columns" if self._number < (0, 8, 4) else "Couldn't find series: %s" % series

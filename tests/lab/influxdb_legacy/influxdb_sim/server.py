@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""HTTP/1.1 as the real server's: a request in, what a handler makes of it out."""
+"""An HTTP/1.1 server that behaves like the real one."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -40,7 +40,7 @@ SNIFFED = "text/plain; charset=utf-8"
 
 
 class Request:
-    """What a client sent: the parts of the path decoded."""
+    """A request with decoded path segments."""
 
     def __init__(self, method, target, headers, body):
         # type: (str, str, Dict[str, str], bytes) -> None
@@ -64,7 +64,7 @@ class Response:
 
 
 class Server(ThreadingMixIn, HTTPServer):
-    """One port."""
+    """Listens on one port."""
 
     daemon_threads = True
     allow_reuse_address = True
@@ -77,13 +77,13 @@ class Server(ThreadingMixIn, HTTPServer):
 
     def server_bind(self):
         # type: () -> None
-        """Without the look-up of a name that HTTPServer does."""
+        """Bind without HTTPServer's name lookup."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.socket.bind(self.server_address)
 
     def handle_error(self, request, client_address):
         # type: (Any, Any) -> None
-        """A client that went away is not worth a word."""
+        """Ignore client disconnects."""
         if not isinstance(sys.exc_info()[1], EnvironmentError):
             HTTPServer.handle_error(self, request, client_address)
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who may do what: cluster administrators, and users of databases."""
+"""Authentication of cluster administrators and database users."""
 
 from __future__ import absolute_import, division, print_function, unicode_literals
 
@@ -26,7 +26,7 @@ EVERYTHING = ".*"
 
 def new(name, password, **more):
     # type: (str, str, Any) -> Dict[str, Any]
-    """A user as it is kept."""
+    """Return a new user record."""
     if "%" in name:
         raise ApiError(400, "%s isn't a valid username" % name)
     return dict({"name": name, "hash": hashed(password)}, **more)
@@ -34,7 +34,7 @@ def new(name, password, **more):
 
 def hashed(password, salt=None):
     # type: (str, Optional[str]) -> str
-    """A password as it is kept. Four characters are enough, whatever the message says."""
+    """Hash a password. Four characters are accepted, despite the error message."""
     if not 4 <= len(password or "") <= 56:
         raise ApiError(400, LENGTH)
     salt = salt or "%016x" % random.SystemRandom().getrandbits(64)
@@ -50,7 +50,7 @@ def matches(user, password):
 
 def credentials(query, header):
     # type: (Dict[str, str], str) -> Tuple[str, str]
-    """Name and password of a request: from u and p, else from the header, which cannot hold a colon in a password."""
+    """Return the credentials from u and p, or from the header, where a password cannot contain a colon."""
     if query.get("u") and query.get("p"):
         return query["u"], query["p"]
     if not header:

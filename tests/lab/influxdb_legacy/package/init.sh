@@ -29,16 +29,16 @@ start() {
         echo "$name process is already running"
         return 0
     fi
-    # start-stop-daemon trusts no pid file of another user, and what is left is that of a server that was killed.
+    # start-stop-daemon distrusts another user's pid file. A leftover one belongs to a killed server.
     rm -f "$pidfile"
-    # dash and bash, the shells of the hosts this is for, both know -n.
+    # Both dash and bash support -n.
     # shellcheck disable=SC3045
     ulimit -n "$open_files" 2>/dev/null || echo "$name: open files stay limited to $(ulimit -n)" >&2
     setsid start-stop-daemon --start --quiet --chuid influxdb:influxdb --pidfile "$pidfile" --startas "$program" -- \
         -pidfile "$pidfile" -config "$config" >>"$output" 2>&1 </dev/null &
     server=$!
     sleep 1
-    # On a busy machine it takes longer until the pid file is there.
+    # The pid file takes longer to appear on a busy machine.
     while ! running && kill -0 "$server" 2>/dev/null; do
         sleep 1
     done

@@ -41,10 +41,10 @@ start() {
     fi
     mkdir -p "${pidfile%/*}"
     chown influxdb:influxdb "${pidfile%/*}"
-    # dash and bash, the shells of the hosts this is for, both know -n.
+    # Both dash and bash support -n.
     # shellcheck disable=SC3045
     ulimit -n "$open_files" 2>/dev/null || echo "$name: open files stay limited to $(ulimit -n)" >&2
-    # Word splitting of the options is meant.
+    # Word splitting of the options is intended.
     # shellcheck disable=SC2086
     start-stop-daemon --start --quiet --chuid influxdb:influxdb --pidfile "$pidfile" --exec "$program" -- \
         -pidfile "$pidfile" -config "$config" $INFLUXD_OPTS >>"$log" 2>&1 </dev/null &

@@ -1,8 +1,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes in the states that years leave them in: one that served before a run serves the same after it, or was not touched.
+"""Nodes with configuration drift either serve the same data after a run or are left untouched.
 
-The states are combined at random, others in each run; ODD=NUMBER makes the combinations of an earlier one again.
+Each run combines the states at random. ODD=NUMBER repeats an earlier combination.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ MOVE = "mkdir -p {to}; cp -a {path}/. {to}; rm -rf {path}"
 
 OWNED = "a configuration for the service alone"
 
-# The server is stopped while they are made, and serves its data with all of them.
+# These states are applied while the server is stopped. It serves its data with any of them.
 ODD = {
     "another user": "useradd -r tsdb; chown -R tsdb:tsdb /var/lib/influxdb;"
     f" printf '[Service]\\nUser=tsdb\\nGroup=tsdb\\n' | {{ {DROP_IN.format(name='user')}; }}",
@@ -48,7 +48,7 @@ REFUSED = {
 }
 
 LISTENER = 's#^\\[\\[collectd\\]\\]#&\\nenabled = true\\ntypesdb = "/srv/types.db"\\nsecurity-level = "none"#'
-"""For sed. In a second table of that name, a release would miss the defaults of all that it does not name."""
+"""A sed expression. In a second table of the same name, unspecified keys would not get their defaults."""
 
 COUNT = (
     "for try in $(seq 900); do curl -sf -o /dev/null http://127.0.0.1:8086/ping && break; sleep 0.2; done;"
@@ -59,23 +59,23 @@ COUNT = (
 
 
 def combinations(count: int) -> list[list[str]]:
-    """Deal all odd states to so many nodes, and to each some more; in each run others."""
+    """Distribute all states over the nodes, and add a few random ones to each."""
     chance = random.Random(SEED)
     names = chance.sample(sorted(ODD), len(ODD))
     dealt = [names[node::count] + chance.sample(names, 2) for node in range(count)]
     for hand in dealt:
         if "another user" in hand and OWNED in hand:
-            hand.remove(OWNED)  # the file would have to be the other user's
+            hand.remove(OWNED)  # the file would have to belong to the other user
     return [[name for name in ODD if name in hand] for hand in dealt]
 
 
-def held(fleet: Fleet) -> dict[str, str]:
-    """Return what each node's server answers about its data."""
+def query_data(fleet: Fleet) -> dict[str, str]:
+    """Query each node's data."""
     return {node: fleet.sh(node, COUNT) for node in fleet.hosts}
 
 
 def changed(before: dict[str, str], now: dict[str, str]) -> list[str]:
-    """Return the lines that are not as they were, each with its node."""
+    """Return the changed lines, each with its node."""
     return [
         f"{node}: {line}"
         for node, text in before.items()
@@ -84,8 +84,8 @@ def changed(before: dict[str, str], now: dict[str, str]) -> list[str]:
     ]
 
 
-def standing(fleet: Fleet) -> dict[str, str]:
-    """Return what each service stands on: who runs it, how it is started, who owns its folders."""
+def service_state(fleet: Fleet) -> dict[str, str]:
+    """Return each service's user, start settings and directory owners."""
     look = (
         "ps -o user= -C influxd; systemctl is-enabled influxdb; systemctl cat influxdb; cat /etc/default/influxdb;"
         " stat -c '%U %a %n' /var/lib/influxdb /var/lib/influxdb/data /srv/* 2>/dev/null; tr '\\0' ' ' < /proc/$(pgrep -x influxd)/cmdline"
@@ -93,7 +93,7 @@ def standing(fleet: Fleet) -> dict[str, str]:
     return {node: fleet.sh(node, look) for node in fleet.hosts}
 
 
-def test_odd_nodes_serve_the_same_after_the_upgrade_and_after_the_way_back(fleet: Callable[..., Fleet]) -> None:
+def test_drifted_nodes_keep_their_data_through_upgrade_and_rollback(fleet: Callable[..., Fleet]) -> None:
     odd = fleet("--nodes", "3")
     told = f"ODD={SEED}: " + "; ".join(
         f"{node}: {', '.join(hand)}" for node, hand in zip(odd.hosts, combinations(3), strict=True)
@@ -104,19 +104,19 @@ def test_odd_nodes_serve_the_same_after_the_upgrade_and_after_the_way_back(fleet
             node,
             f"set -e; systemctl stop influxdb; {'; '.join(ODD[name] for name in hand)}; systemctl daemon-reload; systemctl start influxdb",
         )
-    before, stood = held(odd), standing(odd)
+    before, stood = query_data(odd), service_state(odd)
     assert {answer.count('"series"') for answer in before.values()} == {4}, told
     for options, version in (({}, "1.4.3"), ({"playbook": "rollback", "fleet_hosts": "influxdb"}, "1.3.9")):
         run = odd.run(**options)
         assert run.code == 0, told + run.text
         assert {odd.version(node) for node in odd.hosts} == {version}
-        assert changed(before, held(odd)) + changed(stood, standing(odd)) == [], told
+        assert changed(before, query_data(odd)) + changed(stood, service_state(odd)) == [], told
         for node in odd.hosts:
             odd.sh(node, "systemctl restart influxdb")
-        assert changed(before, held(odd)) == [], told
+        assert changed(before, query_data(odd)) == [], told
 
 
-def test_a_node_that_would_not_start_again_as_it_runs_is_not_touched(fleet: Callable[..., Fleet]) -> None:
+def test_a_node_that_cannot_restart_safely_is_not_touched(fleet: Callable[..., Fleet]) -> None:
     late = fleet("--nodes", str(len(REFUSED)))
     for node, change in zip(late.hosts, REFUSED.values(), strict=True):
         late.sh(

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What proofs of the lab's own stand-ins have in common."""
+"""Helpers for the checks of `lab check`."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Host:
         return output
 
 
-def prove(what: str, proved: bool, found: object = "") -> None:
-    if not proved:
-        raise LabError(f"not so: {what}. Found: {found!r}. Look into the nodes with: lab exec {NAME} NODE")
+def expect(what: str, passed: bool, found: object = "") -> None:
+    if not passed:
+        raise LabError(f"check failed: {what}. Found: {found!r}. Inspect the nodes with: lab exec {NAME} NODE")
     print(what, flush=True)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The traps of an upgrade from 0.7 to 0.8: what was seen on real servers or read in their sources happens here too."""
+"""The simulator reproduces the pitfalls of upgrading from 0.7 to 0.8, as observed or read in the sources."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def create(server: Any, database: str, *spaces: dict[str, Any]) -> None:
         ((), "default"),
     ],
 )
-def test_the_space_that_was_created_last_is_asked_first(fresh: Any, spaces: Any, taken: str) -> None:
+def test_the_newest_space_matches_first(fresh: Any, spaces: Any, taken: str) -> None:
     create(fresh, "d", *spaces)
     assert spaces_of(fresh, "Longterm", 1400000000) == {taken}
 
@@ -54,7 +54,7 @@ def test_a_default_space_hides_the_ones_before_it(fresh: Any) -> None:
     assert spaces_of(fresh, "Longterm", 1300000000) == {"default"}
 
 
-def test_removing_a_space_that_is_not_there_ends_the_server_for_good(fresh: Any) -> None:
+def test_removing_an_unknown_space_crashes_the_server_permanently(fresh: Any) -> None:
     create(fresh, "d", SHORT_TERM)
     with pytest.raises((OSError, http.client.HTTPException)):
         fresh.delete("/cluster/shard_spaces/d/missing")
@@ -73,7 +73,7 @@ def test_removing_a_space_removes_its_data(fresh: Any) -> None:
     assert fresh.get("/db/d/series", q="select * from cpu").status == 400
 
 
-def test_a_duration_of_one_character_gets_no_answer(fresh: Any) -> None:
+def test_a_one_character_duration_gets_no_response(fresh: Any) -> None:
     with pytest.raises((OSError, http.client.HTTPException)):
         fresh.post("/cluster/shard_spaces/d", dict(SHORT_TERM, shardDuration="7"))
     assert fresh.get("/ping").status == 200
@@ -88,7 +88,7 @@ def test_an_update_replaces_all_fields_and_needs_the_space(fresh: Any) -> None:
     assert fresh.post("/cluster/shard_spaces/d/other", SHORT_TERM).status == 406
 
 
-def test_what_was_written_before_there_was_a_space_is_hidden_by_it(fresh: Any) -> None:
+def test_a_new_space_hides_earlier_writes(fresh: Any) -> None:
     fresh.post("/db", {"name": "d"})
     fresh.write("d", "cpu", ["v"], [[1]])
     assert names(fresh) == ["default"]
@@ -127,7 +127,7 @@ def test_a_pause_is_a_duration_of_go(servers: Any, old: Any, pause: str, status:
         assert server.marked() == []
 
 
-def test_a_shard_that_cannot_be_opened_is_passed_over(servers: Any, old: Any) -> None:
+def test_an_unreadable_shard_is_skipped(servers: Any, old: Any) -> None:
     server = servers.new(old)
     [last] = sorted(server.folder.glob("db/shard_db/*"))[-1:]
     server.start("0.8.3")
@@ -149,7 +149,7 @@ def test_a_database_that_is_not_known_is_left_behind_in_shards_that_are_marked(s
     assert server.query("other", "select * from /.*/") == []
 
 
-def test_damaged_lines_are_lost_without_a_word(servers: Any, old: Any) -> None:
+def test_damaged_lines_are_silently_lost(servers: Any, old: Any) -> None:
     server = servers.new(old)
     for log in server.folder.glob("db/shard_db/*/*.log"):
         log.write_bytes(log.read_bytes().replace(b'"cpu"', b'"cpu', 1))
@@ -194,7 +194,7 @@ def test_0_7_does_not_start_on_what_0_8_added_to_the_raft_log(servers: Any, old:
         server.start("0.7.3")
 
 
-def test_0_7_serves_its_data_again_after_its_raft_folder_is_put_back(servers: Any, old: Any) -> None:
+def test_0_7_serves_its_data_after_its_raft_directory_is_restored(servers: Any, old: Any) -> None:
     server = servers.new(old)
     shutil.copytree(server.folder / "raft", server.folder / "kept")
     server.start("0.8.3")

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The way back, asked for: nodes serve the release before with everything they hold, and the report says so."""
+"""A manual rollback restores the previous version with all data, and is reported."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Callable
 from conftest import BAD, Fleet
 
 
-def test_a_manual_rollback_leaves_the_node_and_says_so(fleet: Callable[..., Fleet]) -> None:
+def test_manual_rollback_mode_leaves_the_failed_node_and_reports_it(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     run = one.run(fleet_rollback="manual", **BAD)
     assert run.statuses() == {"influx1": "failed"}
@@ -18,7 +18,7 @@ def test_a_manual_rollback_leaves_the_node_and_says_so(fleet: Callable[..., Flee
     assert one.version("influx1") == "1.3.9"
 
 
-def test_the_way_back_after_a_good_upgrade_keeps_what_was_written(fleet: Callable[..., Fleet]) -> None:
+def test_rollback_after_a_successful_upgrade_keeps_new_writes(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     assert one.run().code == 0
     with one.writer("influx1") as writer:
@@ -33,7 +33,7 @@ def test_the_way_back_after_a_good_upgrade_keeps_what_was_written(fleet: Callabl
     assert (node["from"], node["to"], node["data"]) == ("1.4.3", "1.3.9", "same")
 
 
-def test_a_rehearsal_of_the_way_back_changes_nothing(fleet: Callable[..., Fleet]) -> None:
+def test_rollback_in_check_mode_changes_nothing(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     assert one.run().code == 0
     before = one.effects("influx1")
@@ -44,14 +44,14 @@ def test_a_rehearsal_of_the_way_back_changes_nothing(fleet: Callable[..., Fleet]
     assert not rehearsal.reports.exists()
 
 
-def test_nobody_goes_back_who_was_not_named(fleet: Callable[..., Fleet]) -> None:
+def test_only_selected_hosts_are_rolled_back(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     run = one.run(playbook="rollback")
     assert run.code != 0
     assert "fleet_hosts=PATTERN" in run.text
 
 
-def test_nodes_of_a_cluster_go_back_one_after_the_other_past_one_that_is_lost(fleet: Callable[..., Fleet]) -> None:
+def test_a_cluster_rolls_back_serially_past_an_unreachable_node(fleet: Callable[..., Fleet]) -> None:
     three = fleet("--nodes", "3", "--cluster", "east")
     assert three.run().code == 0
     three.sh("influx2", "systemctl stop ssh; pkill -x sshd")
@@ -66,7 +66,7 @@ def test_nodes_of_a_cluster_go_back_one_after_the_other_past_one_that_is_lost(fl
     assert "Wave 2 of 2: influx3" in back.text
 
 
-def test_there_is_nothing_to_recover_on_nodes_that_are_well(fleet: Callable[..., Fleet]) -> None:
+def test_healthy_nodes_need_no_recovery(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     assert one.run().code == 0
     before = one.effects("influx1")

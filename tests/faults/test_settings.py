@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What users choose is heeded wherever they say it, or refused; it is never ignored."""
+"""Settings are applied or rejected wherever the user defines them, and never ignored."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from conftest import Fleet, installation, packages
 from dbfleet_lab.shell import PATIENCE
 
 
-def tell(fleet: Fleet, hosts: dict[str, dict[str, Any]] | None = None, **of_group: Any) -> None:
-    """Put variables into the inventory: of the group influxdb, and of single hosts."""
+def set_variables(fleet: Fleet, hosts: dict[str, dict[str, Any]] | None = None, **of_group: Any) -> None:
+    """Add group and host variables to the inventory."""
     inventory = yaml.safe_load(fleet.inventory.read_text(encoding="utf-8"))
     inventory["influxdb"].setdefault("vars", {}).update(of_group)
     for host, variables in (hosts or {}).items():
@@ -24,10 +24,10 @@ def tell(fleet: Fleet, hosts: dict[str, dict[str, Any]] | None = None, **of_grou
     fleet.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
 
 
-def test_settings_of_the_run_may_stand_in_the_inventory(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
+def test_run_settings_can_come_from_the_inventory(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
     two = fleet("--nodes", "2")
     reports = tmp_path / "reports of the group"
-    tell(
+    set_variables(
         two,
         fleet_target_version="1.4.3",
         fleet_package={"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
@@ -46,20 +46,20 @@ def test_settings_of_the_run_may_stand_in_the_inventory(fleet: Callable[..., Fle
 
 
 @pytest.mark.sample
-def test_hosts_that_want_different_runs_are_refused(fleet: Callable[..., Fleet]) -> None:
+def test_conflicting_run_settings_are_refused(fleet: Callable[..., Fleet]) -> None:
     two = fleet("--nodes", "2")
-    tell(two, {"influx1": {"fleet_canary": 1}})
+    set_variables(two, {"influx1": {"fleet_canary": 1}})
     run = two.run()
     assert run.code != 0
     assert "fleet_canary is 1 for influx1; 0 for influx2" in run.text
     assert "Nothing was changed" in run.text
 
 
-def test_each_host_has_a_target_of_its_own(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
+def test_target_version_per_host(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
     two = fleet("--nodes", "2")
     for host, version in {"influx1": "1.4.3", "influx2": "1.8.10"}.items():
         wanted = {"file": str(packages() / f"influxdb_{version}_amd64.deb")}
-        tell(two, {host: {"fleet_target_version": version, "fleet_package": wanted}})
+        set_variables(two, {host: {"fleet_target_version": version, "fleet_package": wanted}})
     there = installation(two.core)
     output = tmp_path / "output.txt"
     settings = {"fleet_hosts": "influxdb", "fleet_report_dir": str(tmp_path / "reports")}
@@ -67,8 +67,8 @@ def test_each_host_has_a_target_of_its_own(fleet: Callable[..., Fleet], tmp_path
     assert {host: two.version(host) for host in two.hosts} == {"influx1": "1.4.3", "influx2": "1.8.10"}
 
 
-def test_one_playbook_after_the_other_in_one_process_looks_afresh(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
-    """The second import finds no evidence of the first one's: a release that cannot start is not called done."""
+def test_a_second_playbook_in_one_process_starts_with_fresh_state(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
+    """The second import must not reuse the first one's state and report a failed upgrade as done."""
     one = fleet("--nodes", "1")
     hops = tmp_path / "hops.yml"
     hops.write_text(
