@@ -41,7 +41,7 @@ def only_ssh(one, port):
     for name in hosts:
         one.sh(name, rules.format("add"))
     with pytest.raises(TimeoutError):
-        socket.create_connection((next(iter(hosts.values()))["ansible_host"], port), 1)
+        socket.create_connection((list(hosts.values())[0]["ansible_host"], port), 1)
     yield
     for name in hosts:
         one.sh(name, rules.format("del"))
