@@ -1,14 +1,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-# Everything a build or a test needs is made on demand in CACHE, outside the checkout.
+# Tool environments are created on demand in CACHE, outside the checkout.
 PYTHON ?= python3
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dbfleet-tools
 LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
-# What "make test" runs, in this order. "b:a": without a passed, b is not tried. "b+c": side by side.
-PHASES ?= lint+docs-lint+package+lab units+sanity+engine:lab molecule:lab+smoke:lab
+# The phases of "make test", in order. "b:a" runs b only if a passed; "b+c" runs both in parallel.
+PHASES ?= lint+docs-lint+package+sanity+lab units+engine:lab molecule:lab+smoke:lab
 # What "make test-all" adds.
 EXTRA_PHASES := units-extra+sanity-extra+engine-extra sample-extra:lab
 
@@ -88,11 +88,11 @@ sample-extra: lab ## the rest of the sample
 sample: lab ## one fault of each kind on real nodes
 	@tests/faults/run --numprocesses 2 -m sample
 
-faults: lab ## every fault: upgrades that are killed, cut off and broken on purpose (hours)
+faults: lab ## every fault: upgrades that are killed, disconnected and broken on purpose (hours)
 	@$(LAB) check
 	@tests/faults/run --numprocesses 2 --verbose
 
-# The lab, whoever starts it, takes these in place of its own.
+# Every lab command started from here uses these packages instead of its own.
 real: export DBFLEET_LAB_PACKAGES = $(abspath $(PACKAGES))
 real: lab ## upgrades and rollbacks with the vendors' packages (PACKAGES=DIRECTORY, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
 	@tests/real/run
@@ -100,10 +100,10 @@ real: lab ## upgrades and rollbacks with the vendors' packages (PACKAGES=DIRECTO
 bench: lab ## measure downtime and controller cost
 	@tests/bench/run
 
-demo: ## one upgrade from end to end, to watch
+demo: ## watch an upgrade of three lab nodes
 	@tests/tools/demo
 
-format: ## let ruff format the Python code
+format: ## format the Python code with ruff
 	@$(PYTHON) tests/tools/lint.py --format
 
 clean: ## remove the lab and the tool environments

@@ -108,6 +108,7 @@ def test_the_comparison_waits_for_a_client_that_writes_to_both_sides(migration, 
     late.join()
 
 
+@pytest.mark.extra
 def test_one_measurement_missing_among_50100_fields_is_named_and_repaired(migration, server):
     server.write("db", points("m{n} " + ",".join(f"f{n}={n}" for n in range(100)), 501))
     migration.transfer()

@@ -26,6 +26,7 @@ def test_data_is_in_tsm_files_and_the_wal(server, model):
 
 
 @pytest.mark.parametrize("index", ["inmem", "tsi1"])
+@pytest.mark.extra
 def test_model_follows_clients_across_a_restart(server, model, tmp_path):
     with Clients(server.client(), model, interval=0.01) as clients:
         wait_until("every kind was sent", lambda: set(clients.acknowledged) == set(KINDS))

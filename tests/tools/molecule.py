@@ -8,7 +8,6 @@ MOLECULE_EPHEMERAL_DIRECTORY.
 
 from __future__ import annotations
 
-import re
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -17,19 +16,14 @@ import common
 import venvs
 from common import ToolError
 
-NODES = re.compile(r"(?:--nodes |--balancers |=)(\d+)")
-"""The numbers of nodes in LAB_UP."""
-
-
-def size(scenario: Path) -> int:
-    """Return the number of nodes that a scenario asks for."""
-    return sum(map(int, NODES.findall(scenario.read_text(encoding="utf-8"))))
+SLOWEST = ["cloudant_local", "cloudant_db", "influxdb_enterprise", "influxdb_to_enterprise", "influxdb_legacy"]
+"""These start first, so that both workers finish at about the same time."""
 
 
 def scenarios(tree: Path) -> list[str]:
-    """Return the names of all scenarios, or of those asked for; the largest first, so that nobody waits for one in the end."""
-    files = sorted(tree.glob("molecule/*/molecule.yml"), key=lambda file: (-size(file), file))
-    found = [file.parent.name for file in files]
+    """Return the names of the selected scenarios, or of all."""
+    names = sorted(file.parent.name for file in tree.glob("molecule/*/molecule.yml"))
+    found = sorted(names, key=lambda name: SLOWEST.index(name) if name in SLOWEST else len(SLOWEST))
     wanted = common.chosen("SCENARIO", found)
     missing = sorted(set(wanted).difference(found))
     if missing or not wanted:
@@ -59,7 +53,6 @@ def molecule() -> bool:
     tools = venvs.environment("molecule") / "bin"
     tree = common.copy_tree("molecule")
     jobs = {f"scenario {name}": partial(run_scenario, tools, tree, name) for name in scenarios(tree)}
-    # Each waits for its nodes half of the time.
     with ThreadPoolExecutor(max_workers=2) as pool:
         return all(list(pool.map(common.attempt, jobs, jobs.values())))
 

@@ -10,6 +10,7 @@ PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x
 from __future__ import annotations
 
 import os
+import resource
 import shutil
 import sys
 from functools import partial
@@ -85,8 +86,15 @@ def run_tests(version: str, collection: Path, node_path: Path, left_out: list[st
     return common.output(*command, cwd=collection, env=environment)
 
 
+def limit_open_files() -> None:
+    """Lower the soft limit, because Python 2.7 closes every possible descriptor one by one for each subprocess."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 2048), hard))
+
+
 def units() -> bool:
     """Run the unit tests on every chosen Python."""
+    limit_open_files()
     collection = common.copy_tree("units")
     make_packages(collection)
     node_path = node_ansible(common.empty_directory("node"))

@@ -77,6 +77,7 @@ def test_views_survive_an_upgrade_with_concurrent_writes(old, baseline):
     assert not [name for name in old.get("/_node/_local/_all_dbs") if "dbfleet" in name]
 
 
+@pytest.mark.extra
 def test_changed_query_servers_are_found(start_couchdb, baseline, monkeypatch, tmp_path):
     def use_engine(prelude):
         main = tmp_path / "main.js"
