@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from dbfleet_real.matrix import Setting, Upgrade, chain_packages, chosen, neighbours, possible
 
-from dbfleet_lab.shell import LabError
 from dbfleet_lab.genuine import VendorPackage, choose
+from dbfleet_lab.shell import LabError
 
 FILES = {
     "new.deb": ("influxdb", "1.8.10-1", "amd64", ""),
