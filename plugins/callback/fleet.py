@@ -201,6 +201,11 @@ class CallbackModule(Default):
         if not self._is_ours(result._task):
             super().v2_runner_retry(result)
 
+    def v2_playbook_on_no_hosts_matched(self) -> None:
+        """Within a run, an empty play only means that no node needs that step."""
+        if not self._report_pending or not self._is_ours(self._play):
+            super().v2_playbook_on_no_hosts_matched()
+
     def v2_playbook_on_no_hosts_remaining(self) -> None:
         if self._others or not self._reported:
             super().v2_playbook_on_no_hosts_remaining()

@@ -100,3 +100,22 @@ def test_unmatched_hosts_and_unrescued_failures_are_shown(tmp_path: Path) -> Non
     said = run(tmp_path, playbook, "-e", "fleet_hosts=nobody")
     assert "no hosts matched" in said
     assert said.count("report.json cannot be read") == 1 and "Task failed" not in said
+
+
+def test_empty_plays_within_a_run_are_not_shown(tmp_path: Path) -> None:
+    """With --limit, a dry run has no hosts for the plays that change nodes. Here, cleanup is such a play."""
+    playbook = """
+- hosts: all
+  gather_facts: false
+  tasks:
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: wish}
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: ask}
+    - set_fact: {started: true}
+- import_playbook: dbfleet.upgrade.cleanup
+- {hosts: nobody, name: An empty play of the user}
+- {hosts: all, gather_facts: false, tasks: [fail: {}]}
+"""
+    hosts = """{"fleet_hosts": "{{ 'nobody' if hostvars.influx1.started is defined else 'all' }}"}"""
+    said = run(tmp_path, playbook, "-e", "fleet_path=auto fleet_direction=recover", "-e", hosts)
+    ours, users = said.split("An empty play of the user")
+    assert "no hosts matched" not in ours and "no hosts matched" in users
