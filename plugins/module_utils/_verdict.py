@@ -4,17 +4,7 @@
 
 """The rule that decides whether a data comparison permits "done" and destructive steps, on every upgrade path.
 
-A comparison record is the fact fleet_fingerprint, or the content of proved.json:
-
-    level             what was compared: points, series, metadata, documents, ...
-    before, after     counts by name; "covered" of "buckets" says how much of the data was read
-    differences       one sentence for each loss
-    sentence          what was compared, and how much (optional, like all that follow)
-    method            how it was compared: snapshot, query, ...; at the level points, "counts" or none means that no value was read
-    skipped           each thing that was not compared, and why
-    notes             facts that are not losses, such as client activity
-    partial_accepted  the user accepted a partial comparison by name
-    differences_accepted  the user accepted the differences by name
+Verification in plugin_utils/_records.py describes the keys of a comparison record.
 """
 
 from __future__ import absolute_import, division, print_function

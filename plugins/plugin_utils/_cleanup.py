@@ -7,11 +7,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import names, size
-
-Facts = Mapping[str, Any]
 
 
 def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> str:

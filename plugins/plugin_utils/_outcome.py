@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import (
     objection,
     summary,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Outcome, Verification
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Outcome, Verification
 
 __all__ = ["accepted_ids", "coverage", "objection", "summary"]
 
@@ -40,8 +40,9 @@ def node_objection(facts: Facts) -> str:
     No comparison is due yet on a node that was not changed, waits for the user, or is compared after the last node of its cluster.
     """
     record = comparison(facts)
+    node: NodeSummary = facts.get("fleet_node") or {}
     unchanged = _status(facts) == "nothing" or facts.get("fleet_untouched")
-    deferred = facts.get("fleet_waiting") or (facts.get("fleet_node") or {}).get("compared_with_cluster")
+    deferred = facts.get("fleet_waiting") or node.get("compared_with_cluster")
     return "" if not record and (unchanged or deferred) else objection(record)
 
 
@@ -96,4 +97,5 @@ def _only_comparison_failed(facts: Facts) -> bool:
 
 
 def _status(facts: Facts) -> str:
-    return str((facts.get("fleet_outcome") or {}).get("status") or "")
+    outcome: Outcome = facts.get("fleet_outcome") or {}
+    return outcome.get("status") or ""

@@ -15,6 +15,9 @@ from typing import Any, Literal, TypedDict
 Facts = Mapping[str, Any]
 """Any other mapping, usually a module's result, whose keys the module documents."""
 
+HostVars = Mapping[str, Facts]
+"""The variables of each host, by name."""
+
 Severity = Literal["error", "blocker", "warning", "info"]
 """An error stops the run. A blocker stops it unless its id is in fleet_accept."""
 
@@ -36,7 +39,7 @@ class Change(TypedDict):
     target: str
 
 
-class Recovery(TypedDict):
+class Recovery(TypedDict, total=False):
     """fleet_kept: what recover and rollback can undo."""
 
     unfinished: Change | None

@@ -7,17 +7,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, cluster_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import cluster_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Finding,
+    HostVars,
+    NodeSummary,
+    Recovery,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
 LOST = "the connection was lost while the node was inspected"
@@ -26,20 +33,20 @@ _MACHINE = re.compile(r"machine=([0-9a-f-]{36}:\d+:\d+)")
 """The boot id, and the device and inode of the root directory."""
 
 
-def machine(reached: Mapping[str, Any]) -> str:
+def machine(reached: Facts) -> str:
     """Return the machine's identity from the connection probe, whose output may start with a login banner; "" if unknown."""
     found = _MACHINE.search(str(reached.get("stdout") or ""))
     return found[1] if found else ""
 
 
-def plan_nodes(hosts: Sequence[str], hostvars: Facts) -> list[dict[str, Any]]:
+def plan_nodes(hosts: Sequence[str], hostvars: HostVars) -> list[dict[str, Any]]:
     """Return the nodes for the planner. A host without facts counts as unreachable."""
     return [_plan_node(host, hostvars[host]) for host in hosts]
 
 
-def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
-    node = facts.get("fleet_node") or {}
-    kept = facts.get("fleet_kept") or {}
+def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
+    node: NodeSummary = facts.get("fleet_node") or {}
+    kept: Recovery = facts.get("fleet_kept") or {}
     findings = list(facts.get("fleet_findings") or [])
     seen = bool(node or findings)
     return {
@@ -70,15 +77,13 @@ def _plan_node(host: str, facts: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def _rollback_removed(facts: Mapping[str, Any], version: str) -> bool:
+def _rollback_removed(facts: Facts, version: str) -> bool:
     """Return whether the cleanup playbook removed the backup of the change that led to this version."""
     removed = read_note(facts.get("fleet_cleanup_record") or {}).get("changes", ())
     return any(change.count("-") == 2 and change.endswith(f"-{release_number(version)}") for change in removed)
 
 
-def role_of(
-    seen: Mapping[str, Any], products: Sequence[Mapping[str, Any]], direction: str = "", groups: Sequence[str] = ()
-) -> str:
+def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups: Sequence[str] = ()) -> str:
     """Return the role of an interrupted change, which may have uninstalled its product, else of the first installed product."""
     state = seen["node"]["state"]
     lock = state["lock"] or {}
@@ -91,27 +96,27 @@ def role_of(
     return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
 
 
-def _role_of_change(state: Mapping[str, Any]) -> str:
+def _role_of_change(state: Facts) -> str:
     """Return the role of an unfinished change, or "". A change is named PATH-FROM-TO."""
     changes = [state.get("swap") or {}, state.get("installation") or {}]
     begun = {str(one["id"]).partition("-")[0] for one in changes if one.get("id") and not is_over(one)}
     return next((path.role for path in PATHS if path.id in begun), "")
 
 
-def _is_installed(product: Mapping[str, Any], package: Mapping[str, Any]) -> bool:
+def _is_installed(product: Facts, package: Facts) -> bool:
     """Return whether the package is installed, and older than the product's "before" version if it has one."""
     end, found = parse(product.get("before") or ""), parse(package.get("upstream") or "")
     return bool(package["installed"]) and (end is None or (found is not None and found.release < end.release))
 
 
-def detected(node: Mapping[str, Any], findings: Sequence[Mapping[str, Any]]) -> str:
+def detected(node: NodeSummary, findings: Sequence[Finding]) -> str:
     """Return the product, version and blockers of a node as one line."""
     what = f"{node.get('product', 'unknown')} {node.get('version') or '?'}"
     blockers = [str(finding["id"]) for finding in findings if finding["severity"] in ("error", "blocker")]
     return f"{what}: {', '.join(blockers)}" if blockers else what
 
 
-def _role_of_join(join: Mapping[str, Any], direction: str, groups: Sequence[str]) -> str:
+def _role_of_join(join: Facts, direction: str, groups: Sequence[str]) -> str:
     """A server that joined a cluster rolls back to InfluxDB OSS, unless the inventory now lists it as a cluster node."""
     is_undone = join.get("phase") == "joined" and direction == "rollback" and "influxdb_enterprise" not in groups
     return "influxdb_to_enterprise" if is_undone or (join and not join["finished"]) else ""

@@ -7,14 +7,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
 """The prefixes that ansible-core 2.19 and later add to an error."""
 
 
-def reason(result: Mapping[str, Any]) -> str:
+def reason(result: Facts) -> str:
     """Return the error of a failed task as one sentence."""
     for item in result.get("results", ()):
         if item.get("failed"):
@@ -27,13 +28,13 @@ def reason(result: Mapping[str, Any]) -> str:
     return message if message.endswith((".", "!", "?")) else message + "."
 
 
-def hook_reason(result: Mapping[str, Any], hook: str, task: str, no_log: Any) -> str:
+def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
     """Return the error of a user's task. Ansible does not apply no_log to the result that a rescue section receives."""
     hidden = no_log or any(one.get("_ansible_no_log") for one in [result, *result.get("results", ())])
     return f"The {hook} hook failed at '{task}': {'the output is hidden by no_log.' if hidden else reason(result)}"
 
 
-def unseen(result: Mapping[str, Any], task: str = "") -> dict[str, str]:
+def unseen(result: Facts, task: str = "") -> Finding:
     """Return the finding for a node that could not be inspected. The task is named if its result has no reason."""
     reason_id = result.get("reason")
     return {

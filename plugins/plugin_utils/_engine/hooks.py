@@ -6,20 +6,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
 from ansible import context
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Outcome
 
 _SUCCESS = ("done", "nothing", "waiting")
 
 
-def hook_files(hosts: Sequence[str], hostvars: Facts) -> dict[str, dict[str, str]]:
+def hook_files(hosts: Sequence[str], hostvars: HostVars) -> dict[str, dict[str, str]]:
     """Return the absolute path of each hook, by host and hook name. Hosts without hooks are left out."""
     # In an imported playbook, playbook_dir is the collection's directory.
     playbooks = [Path(name).parent for name in context.CLIARGS.get("args") or ()]
@@ -32,7 +31,7 @@ def hook_files(hosts: Sequence[str], hostvars: Facts) -> dict[str, dict[str, str
     return found
 
 
-def configured(wanted: Mapping[str, Any]) -> dict[str, str]:
+def configured(wanted: Facts) -> dict[str, str]:
     """Return the hooks in a host's settings, as the user wrote them."""
     return {name: str(file) for name, file in (wanted.get("hooks") or {}).items() if file}
 
@@ -45,18 +44,18 @@ def _find(name: str, file: str, directories: Sequence[Path]) -> str:
     raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(map(str, candidates))}")
 
 
-def succeeded(outcome: Mapping[str, Any]) -> bool:
+def succeeded(outcome: Outcome) -> bool:
     """Return whether an outcome is a success."""
     return outcome.get("status") in _SUCCESS
 
 
-def after_hook_failure(outcome: Mapping[str, Any], hook: str, reason: str) -> dict[str, Any]:
+def after_hook_failure(outcome: Outcome, hook: str, reason: str) -> Outcome:
     """Return the outcome after a hook failed. An earlier failure keeps its status."""
     if not outcome or succeeded(outcome):
         return {**outcome, "status": "failed", "phase": hook, "reason": reason}
     return {**outcome, "reason": f"{outcome.get('reason', '')} {reason}".strip()}
 
 
-def hooks_finished(outcome: Mapping[str, Any], failed: Sequence[str]) -> bool:
+def hooks_finished(outcome: Outcome, failed: Sequence[str]) -> bool:
     """Return whether the next run has no hook to repeat on this node."""
     return "always" not in failed and (succeeded(outcome) or outcome["status"] == "rolled_back")

@@ -7,27 +7,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-
-Facts = Mapping[str, Mapping[str, Any]]
-"""hostvars: the variables of each host, by name."""
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 
 
-def cluster_of(name: str, facts: Mapping[str, Any]) -> str:
+def cluster_of(name: str, facts: Facts) -> str:
     """Return a host's cluster. A host without fleet_cluster is a cluster of one."""
     return str(facts.get("fleet_cluster") or name)
 
 
-def members(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
+def members(name: str, hostvars: HostVars, hosts: Sequence[str]) -> list[str]:
     """Return the hosts in the same cluster as name, with name first."""
     cluster = cluster_of(name, hostvars[name])
     return [name, *(host for host in hosts if host != name and cluster_of(host, hostvars[host]) == cluster)]
 
 
-def clusters(hosts: Sequence[str], hostvars: Facts) -> dict[str, list[str]]:
+def clusters(hosts: Sequence[str], hostvars: HostVars) -> dict[str, list[str]]:
     """Return the hosts of each cluster."""
     found: dict[str, list[str]] = {}
     for host in hosts:
@@ -35,7 +32,7 @@ def clusters(hosts: Sequence[str], hostvars: Facts) -> dict[str, list[str]]:
     return found
 
 
-def in_slice(hosts: Sequence[str], hostvars: Facts, wanted: str) -> list[str]:
+def in_slice(hosts: Sequence[str], hostvars: HostVars, wanted: str) -> list[str]:
     """Return the hosts of slice "K/N". Slices hold whole clusters, and do not depend on the inventory's order."""
     match = re.fullmatch(r"([1-9]\d{0,3})/([1-9]\d{0,3})", wanted)
     if not match or int(match[1]) > int(match[2]):

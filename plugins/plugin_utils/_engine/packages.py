@@ -6,14 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import FROM_PACKAGE, package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 
 
 def moves(path: str) -> bool:
@@ -21,7 +21,7 @@ def moves(path: str) -> bool:
     return any(row.to_product for row in PATHS if row.role == path)
 
 
-def packages(hosts: Sequence[str], hostvars: Facts, path: str) -> list[dict[str, Any]]:
+def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[dict[str, Any]]:
     """Return each distinct {package, version} that the hosts request. A rollback package has no expected version."""
     found: list[dict[str, Any]] = []
     for host in hosts:
@@ -38,13 +38,13 @@ def packages(hosts: Sequence[str], hostvars: Facts, path: str) -> list[dict[str,
     return [one for number, one in enumerate(found) if one not in found[:number]]
 
 
-def _sources(settings: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+def _sources(settings: Facts, name: str) -> Facts:
     """Return the packages by format (deb, rpm), or the single package under the key ""."""
     package = package_source(settings[name], settings.get(f"{name}_checksum", ""))
     return package if set(package) <= {"deb", "rpm"} else {"": package}
 
 
-def _expected_version(host: str, settings: Mapping[str, Any], source: Mapping[str, Any]) -> str:
+def _expected_version(host: str, settings: Facts, source: Facts) -> str:
     target = str(settings["target_version"] or "")
     if not target or (target == FROM_PACKAGE and source.get("repository")):
         raise FleetError(
@@ -77,11 +77,11 @@ def _package_of(results: Sequence[Facts], kinds: Facts, kind: str, name: str) ->
     return {key: value for key, value in found.items() if key not in ("item", "invocation")}  # these hold the URL
 
 
-def swap_package(staged: Mapping[str, Any]) -> dict[str, str]:
+def swap_package(staged: Facts) -> dict[str, str]:
     """Return a result of node_package as an argument of node_swap."""
     return {key: staged[key] for key in ("path", "name", "version", "sha256")}
 
 
-def way_back(staged: Mapping[str, Any], given: Mapping[str, Any]) -> dict[str, str]:
+def way_back(staged: Facts, given: Facts) -> dict[str, str]:
     """Return the rollback package as the report shows it."""
     return {"path": staged["path"], "version": staged["version"], "source": "given" if given else staged["source"]}

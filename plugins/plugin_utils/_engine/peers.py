@@ -10,23 +10,27 @@ therefore sees the other.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, clusters
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import clusters
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Finding,
+    HostVars,
+    Outcome,
+    Severity,
+)
 
 
-def outside_peers(
-    hosts: Sequence[str], hostvars: Facts, selection: Mapping[str, Any]
-) -> dict[str, list[dict[str, Any]]]:
+def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: Facts) -> dict[str, list[dict[str, Any]]]:
     """Return the peers of each host as {name, required}. A peer that fleet_hosts excludes is not required to be healthy."""
     in_run, matched, group = set(hosts), set(selection["matched"]), set(selection["group"])
     others = clusters([host for host in selection["group"] if host not in in_run], hostvars)
@@ -44,14 +48,12 @@ def outside_peers(
     return found
 
 
-def peers_to_check(outside: Sequence[Mapping[str, Any]], soaked: Sequence[str]) -> list[Mapping[str, Any]]:
+def peers_to_check(outside: Sequence[Facts], soaked: Sequence[str]) -> list[Facts]:
     """Return the outside peers, and the earlier nodes that must have survived the soak time."""
     return [*outside, *({"name": name, "required": True} for name in soaked)]
 
 
-def peer_findings(
-    locks: Sequence[Mapping[str, Any]], states: Sequence[Mapping[str, Any]], direction: str
-) -> list[Finding]:
+def peer_findings(locks: Sequence[Facts], states: Sequence[Facts], direction: str) -> list[Finding]:
     """Return findings from the results of node_lock and node_info on the peers. An unhealthy peer does not block a rollback."""
     found = []
     for lock, state in zip(locks, states, strict=True):
@@ -70,7 +72,7 @@ def peer_findings(
     return found
 
 
-def _problem(lock: Mapping[str, Any], state: Mapping[str, Any]) -> str:
+def _problem(lock: Facts, state: Facts) -> str:
     if "lock" not in lock or "node" not in state:
         return f"could not be checked: {reason(state if 'lock' in lock else lock).rstrip('.')}"
     changes = [state["node"]["state"].get(kind) for kind in ("swap", "installation")]
@@ -81,7 +83,7 @@ def _problem(lock: Mapping[str, Any], state: Mapping[str, Any]) -> str:
     return "" if any(one["processes"] for one in databases or products) else "is not running its server"
 
 
-def peer_gate(findings: Sequence[Finding], accept: Any) -> dict[str, str]:
+def peer_gate(findings: Sequence[Finding], accept: Any) -> Outcome:
     """Return the outcome of a node that its peers hold back, or {}."""
     accepted = accepted_ids(accept)
     blocking = [

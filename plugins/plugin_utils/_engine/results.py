@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import is_verified, nothing_to_do
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import comparison
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
 UNFINISHED = (
@@ -30,7 +30,7 @@ REPORTED = {
 """Key of the report's node, and the fact that holds it."""
 
 
-def report_nodes(hosts: Sequence[str], hostvars: Facts, plan: Mapping[str, Any]) -> list[dict[str, Any]]:
+def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: Facts) -> list[dict[str, Any]]:
     """Return the nodes for the report, each with only the results that it has."""
     in_plan = {node["name"]: node for node in plan.get("nodes", ())}
     return [_report_node(host, hostvars[host], in_plan.get(host, {})) for host in hosts]
@@ -41,7 +41,7 @@ def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
     return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
 
 
-def _report_node(host: str, facts: Mapping[str, Any], entry: Mapping[str, Any]) -> dict[str, Any]:
+def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
     node: dict[str, Any] = {"name": host}
     node.update({key: entry[key] for key in ("cluster", "wave", "from", "to") if key in entry})
     node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})

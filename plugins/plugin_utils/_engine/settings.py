@@ -7,18 +7,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 
 _UNITS = {"": 1, "s": 1, "m": 60, "h": 3600}
 _DURATION = re.compile(r"(\d{1,9}) ?([smh]?)")
 
 
-def settings(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
+def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
     """Return the run's settings. Raises FleetError if there is no host, or if the hosts disagree."""
     if not hosts:
         raise FleetError(
@@ -29,9 +29,9 @@ def settings(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
     return {name: _common_value(name, {host: run[name] for host, run in by_host.items()}) for name in by_host[hosts[0]]}
 
 
-def requested(host: str, hostvars: Facts) -> Mapping[str, Any]:
+def requested(host: str, hostvars: HostVars) -> Facts:
     """Return the settings that the first play collected for a host."""
-    collected: Mapping[str, Any] | None = hostvars[host].get("fleet_wish")
+    collected: Facts | None = hostvars[host].get("fleet_wish")
     if not collected:
         raise FleetError(
             f"The settings of {host} were not collected",
@@ -40,7 +40,7 @@ def requested(host: str, hostvars: Facts) -> Mapping[str, Any]:
     return collected
 
 
-def _common_value(name: str, by_host: Mapping[str, Any]) -> Any:
+def _common_value(name: str, by_host: Facts) -> Any:
     values: dict[str, list[str]] = {}
     for host, value in by_host.items():
         values.setdefault(repr(value), []).append(host)

@@ -6,12 +6,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import hook_files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts, in_slice
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import in_slice
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.peers import outside_peers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import (
@@ -19,10 +18,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings i
     settings,
     soak_seconds,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import job_name
 
 
-def start(run: Mapping[str, Any], hostvars: Facts, selection: Mapping[str, Any]) -> dict[str, Any]:
+def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
     """Return the run's hosts, settings, packages, hooks and peers. Bad input is returned in "error", so that it reaches the report.
 
     selection: matched (the hosts of the pattern), limit (the hosts that --limit leaves, or None), group (the playbook's whole group),
@@ -42,7 +42,7 @@ def start(run: Mapping[str, Any], hostvars: Facts, selection: Mapping[str, Any])
     return {**found, "job": job_name(run["path"], run["direction"], found["hosts"])}
 
 
-def _validate(found: dict[str, Any], run: Mapping[str, Any], hostvars: Facts, selection: Mapping[str, Any]) -> None:
+def _validate(found: dict[str, Any], run: Facts, hostvars: HostVars, selection: Facts) -> None:
     wanted = found["settings"] = settings(found["hosts"], hostvars)
     if run["direction"] == "rollback" and not selection["named"]:
         raise FleetError(

@@ -6,14 +6,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import passes_gate
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    HostVars,
+    NodeSummary,
+    Outcome,
+    Recovery,
+)
 
 
-def planned(plan: Mapping[str, Any], hostvars: Facts) -> list[str]:
+def planned(plan: Facts, hostvars: HostVars) -> list[str]:
     """Return the nodes to change, to verify or to unlock."""
     return [
         node["name"]
@@ -24,43 +30,45 @@ def planned(plan: Mapping[str, Any], hostvars: Facts) -> list[str]:
 
 def is_verified(facts: Facts) -> bool:
     """Return whether detection showed that the node serves, and no interrupted run left a lock or a hook behind."""
-    leftover = (facts.get("fleet_kept") or {}).get("locked") or facts.get("fleet_hooks_pending")
-    return bool((facts.get("fleet_node") or {}).get("verified")) and not leftover
+    node: NodeSummary = facts.get("fleet_node") or {}
+    kept: Recovery = facts.get("fleet_kept") or {}
+    leftover = kept.get("locked") or facts.get("fleet_hooks_pending")
+    return bool(node.get("verified")) and not leftover
 
 
-def nothing_to_do(plan_node: Mapping[str, Any]) -> dict[str, str]:
+def nothing_to_do(plan_node: Facts) -> Outcome:
     """Return the outcome of a node that already serves its target version."""
     return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it responds."}
 
 
-def plan_node(plan: Mapping[str, Any], name: str) -> dict[str, Any]:
+def plan_node(plan: Facts, name: str) -> dict[str, Any]:
     """Return the plan's entry of one node."""
     return next(dict(node) for node in plan["nodes"] if node["name"] == name)
 
 
-def turn(plan: Mapping[str, Any], name: str) -> list[str]:
+def turn(plan: Facts, name: str) -> list[str]:
     """Return the nodes of a cluster that change together with name, including name, in the plan's order."""
     own = plan_node(plan, name)
     same = ("cluster", "state", "wave")
     return [node["name"] for node in plan["nodes"] if all(node[key] == own[key] for key in same)]
 
 
-def behind(hosts: Sequence[str], hostvars: Facts, step: str) -> list[str]:
+def behind(hosts: Sequence[str], hostvars: HostVars, step: str) -> list[str]:
     """Return the hosts that have not reached a step of a joint change."""
     return [host for host in hosts if step not in hostvars[host]["fleet_steps"]]
 
 
-def not_ready(hosts: Sequence[str], hostvars: Facts) -> list[str]:
+def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     """Return the hosts on which staging or a repeated hook failed."""
     return [host for host in hosts if not hostvars[host].get("fleet_ready") or hostvars[host].get("fleet_hooks_failed")]
 
 
-def locked(hosts: Sequence[str], hostvars: Facts) -> list[str]:
+def locked(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     """Return the hosts whose lock this run holds."""
     return [host for host in hosts if "lock" in (hostvars[host].get("fleet_lock") or {})]
 
 
-def held(entry: Mapping[str, Any], hostvars: Facts, late: bool = False) -> dict[str, str]:
+def held(entry: Facts, hostvars: HostVars, late: bool = False) -> Outcome:
     """Return the outcome of a node that may not start, or {}. late: its wave would start after the deadline."""
     if late:
         return {"status": "later", "phase": "gate", "reason": "Not started, because fleet_deadline was reached."}
@@ -69,22 +77,22 @@ def held(entry: Mapping[str, Any], hostvars: Facts, late: bool = False) -> dict[
     return {"status": "held", "phase": "gate", "reason": why} if blocking else {}
 
 
-def wave_timing(wave: int, settings: Mapping[str, Any], now: float) -> dict[str, Any]:
+def wave_timing(wave: int, settings: Facts, now: float) -> dict[str, Any]:
     """Return the soak time before a wave, and whether the wave would start after the deadline."""
     soak = settings["soak_time"] if wave > 1 else 0
     return {"soak": soak, "late": bool(settings["deadline"]) and now + soak > settings["deadline"]}
 
 
-def queue(plan: Mapping[str, Any]) -> list[str]:
+def queue(plan: Facts) -> list[str]:
     """Return the nodes to change, wave by wave."""
     return [host for wave in plan["waves"] for host in wave]
 
 
-def batch_sizes(plan: Mapping[str, Any]) -> list[int]:
+def batch_sizes(plan: Facts) -> list[int]:
     """Return the size of each wave, for a play with the serial keyword."""
     return [len(wave) for wave in plan["waves"]]
 
 
-def to_undo(plan_node: Mapping[str, Any]) -> dict[str, Any]:
+def to_undo(plan_node: Facts) -> dict[str, Any]:
     """Return a rollback's plan entry as that of the upgrade that it undoes, which is what the roles read."""
     return dict(plan_node) if plan_node["one_way"] else {**plan_node, "from": plan_node["to"], "to": plan_node["from"]}

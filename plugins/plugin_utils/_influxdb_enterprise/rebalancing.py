@@ -18,9 +18,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     members_of,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
-
-Facts = Mapping[str, Any]
 
 FILLED = 0.9
 """The usable fraction of free space. Compactions need the rest."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 
@@ -20,9 +21,7 @@ def finding(id_: str, severity: Severity, message: str, remedy: str) -> Finding:
 
 def some(items: Iterable[Any]) -> str:
     """Join the first three items, and count the rest."""
-    listed = [str(item) for item in items]
-    more = f" and {len(listed) - 3} more" if len(listed) > 3 else ""
-    return ", ".join(listed[:3]) + more
+    return name_list([str(item) for item in items], 3)
 
 
 def speaking_against(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
@@ -39,9 +38,7 @@ def of_way_back(package: Facts) -> list[Finding]:
     """Return the finding if there is no rollback package; package is the result of node_package or fleet_package for it."""
     if "source" in package:
         return []
-    why = str(package.get("msg") or "No source for the package of the running version is known").partition(
-        ". Expected: "
-    )[0]
+    why = problem_of(package.get("msg") or "No source for the package of the running version is known")
     return [
         finding(
             "rollback-none",

@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.instances import entry_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary, Recovery
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 
@@ -36,13 +36,16 @@ class Status(TypedDict):
 
 def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
-    summary, kept, role = facts["fleet_node"], facts["fleet_kept"], facts["fleet_role"]
+    summary: NodeSummary = facts["fleet_node"]
+    kept: Recovery = facts["fleet_kept"]
+    role = facts["fleet_role"]
     if summary and role == "influxdb_enterprise" and (error := entry_error(facts[f"{role}_node"], facts)):
         summary, failure = {}, {"msg": f"{error['message']}. What to do: {error['remedy']}"}
     product, version = summary.get("product", ""), summary.get("version") or ""
-    node = facts[f"{role}_node"] if summary else {}
+    node: Any = facts[f"{role}_node"] if summary else {}
     health, health_detail = _health(role, node) if summary else _undetected(state, failure)
     rollback_to, rollback_detail = _rollback(kept, state, node) if summary else ("", "")
+    pending = kept.get("unfinished")
     hops = route(product, version, role)
     return Status(
         name=facts["inventory_hostname"],
@@ -52,7 +55,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         health=health,
         health_detail=health_detail,
         unfinished=list(state.get("unfinished", ())),
-        pending_target=(kept.get("unfinished") or {}).get("target") or state.get("lock_target", ""),
+        pending_target=pending["target"] if pending else state.get("lock_target", ""),
         rollback_to=rollback_to,
         rollback_detail=rollback_detail,
         space=state.get("space"),
@@ -89,7 +92,7 @@ def _couchdb_problem(server: Facts) -> str:
     return f"Not connected to {', '.join(missing)}" if missing else ""
 
 
-def _rollback(kept: Facts, state: Facts, node: Facts) -> tuple[str, str]:
+def _rollback(kept: Recovery, state: Facts, node: NodeInfo) -> tuple[str, str]:
     """Return the version that a rollback would restore, or why there is none."""
     change = kept.get("unfinished") or kept.get("last")
     if not change:
