@@ -45,6 +45,7 @@ class Fleets:
             folder.mkdir(exist_ok=True)
             self.podman.ensure_network()
             fleet = self._boot(spec, products, folder)
+            self.podman.pin_bridge_address()
             if spec.version == BARE:
                 _show_bare(fleet)
             else:

@@ -31,6 +31,7 @@ REQUIREMENTS = (
     Requirement("podman", "podman"),
     Requirement("runc", "runc"),
     Requirement("iptables", "iptables"),
+    Requirement("iproute2", "ip"),
     Requirement("mmdebstrap", "mmdebstrap"),
     Requirement("gpg", "gpg"),
     Requirement("rpm", "rpmbuild"),

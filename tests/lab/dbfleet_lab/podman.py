@@ -60,6 +60,13 @@ class Podman:
             if self.run("network", "exists", NETWORK, check=False).returncode:
                 self.run("network", "create", "--disable-dns", "--label", f"{LABEL}=1", NETWORK)
 
+    def pin_bridge_address(self) -> None:
+        """Fix the bridge's MAC address. Otherwise it is a container's, and other fleets stall when that one is removed."""
+        [network] = json.loads(self.run("network", "inspect", NETWORK).stdout)
+        bridge = network["network_interface"]
+        address = Path("/sys/class/net", bridge, "address").read_text(encoding="ascii").strip()
+        run(as_root(["ip", "link", "set", bridge, "address", address], {}))
+
     def detect_settings(self, image: str) -> None:
         """Detect, once per boot, whether podman needs the lab's containers.conf."""
         if self._memory().get("boot") == _boot_id():
