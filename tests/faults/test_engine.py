@@ -147,6 +147,12 @@ def test_reports_of_slices_merge_only_when_all_are_there(tmp_path):
     assert (run.code, statuses(run)) == (0, dict.fromkeys(["a1", "a2", "b1"], "done"))
 
 
+def test_preflight_is_shown_as_failed_until_the_blocker_is_accepted(tmp_path):
+    blocked = {"findings": [{"id": "risk", "severity": "blocker", "message": "A risk", "remedy": "Accept it"}]}
+    run = Simulation(tmp_path, a1=blocked, b1={**blocked, "fleet_accept": "risk"}).run()
+    assert {name: node["timeline"][0]["status"] for name, node in run.nodes.items()} == {"a1": "failed", "b1": "ok"}
+
+
 def test_a_pattern_without_hosts_is_refused(tmp_path):
     run = Simulation(tmp_path, a1={}).run(fleet_hosts="typo")
     assert run.code != 0

@@ -63,6 +63,6 @@
   dbfleet.upgrade.node_journal:
     run_id: "{{ __fleet_run.id }}"
     phase: preflight
-    state: "{{ 'failed' if 'error' in fleet_findings | map(attribute='severity') else 'ok' }}"
+    state: "{{ 'failed' if fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) else 'ok' }}"
     detail: "{{ fleet_node | dbfleet.upgrade.fleet('detected', fleet_findings) }}"
     write: false

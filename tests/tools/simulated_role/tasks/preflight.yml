@@ -1,2 +1,4 @@
 ---
-[]
+- name: Report the findings from the inventory
+  ansible.builtin.set_fact:
+    fleet_findings: "{{ findings | default([]) }}"
