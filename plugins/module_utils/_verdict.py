@@ -56,7 +56,7 @@ def summary(record):
         return "not compared"
     if result == "same" and depth(record) == "counts":
         return "counts match (values not compared)"
-    text = {"same": "the same", "partly": "partly compared", "differs": "differs"}[result]
+    text = {"same": "verified", "partly": "partly compared", "differs": "differs"}[result]
     accepted = ", accepted" if result != "same" and not objection(record) else ""
     return text + (" (%s)" % record["level"] if record.get("level") else "") + accepted
 

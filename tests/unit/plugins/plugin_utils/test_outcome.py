@@ -72,7 +72,7 @@ def test_gate_and_report_agree(facts, status):
     report = report_of(facts)
     assert report["nodes"][0]["status"] == status
     assert report["ok"] == passes_gate(facts) == (status in ("done", "nothing"))
-    claims_all = "passed data verification" in report["verdict"] or "the same (" in markdown(report)
+    claims_all = "passed data verification" in report["verdict"] or "verified (points)" in markdown(report)
     assert claims_all == (facts["fleet_fingerprint"] == SAME)
 
 
