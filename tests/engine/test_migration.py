@@ -148,6 +148,28 @@ def test_data_deleted_between_two_runs_is_reported(migration, server, statement,
     assert migration.counts() == (0, 0, 200)
 
 
+@pytest.mark.parametrize(("condition", "later"), [("h = 'a'", 1), ("h = 'b'", 50)], ids=["fewer", "latest"])
+def test_recent_data_deleted_during_dual_writes_is_reported(migration, server, condition, later):
+    start = MONDAY + 5000 * WEEK
+    server.write("db", points("m,h=a v=1", 10, start) + points("m,h=b v=1", 10, start + DAY))
+    migration.transfer()
+    server.write("db", points("m,h=dual v=1", later, start))
+    migration.write_to_target(points("m,h=dual v=1", later, start))
+    server.query(f"DROP SERIES FROM m WHERE {condition}", "db")
+    migration.transfer()
+    assert migration.counts() == (0, 0, 10)
+
+
+def test_a_client_that_switched_before_the_others_is_not_a_deletion(migration, server):
+    start = MONDAY + 5000 * WEEK
+    server.write("db", points("m,h=a v=1", 10, start))
+    migration.transfer()
+    server.write("db", f"m,h=late v=1 {start}")
+    migration.write_to_target(points("m,h=switched v=1", 10, start))
+    migration.transfer()
+    assert migration.counts() == EQUAL
+
+
 def test_a_double_backslash_in_a_tag_blocks_nothing(migration, server):
     server.write("db", [rf'a,l=C:\\ Used,z=1 s="ok" {MONDAY}', *points("b v={n}", 30000)])
     server.flush()

@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import bisect
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
@@ -29,6 +30,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.writer import Writer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
@@ -160,15 +162,18 @@ class Transfer(job.Job):
             self._send(chunk)
         sizes = {name: size for name, size in sizes.items() if name not in absent}
         untouched, deleted = self._untouched(span, readers, previous, sizes), dict(previous.deleted)
+        surplus = {}  # type: Dict[bytes, int]
         for measurement, value, _is_refused, literals in narrowing.mismatches(content, readers, span.place, times, sizes):
-            is_copy = measurement in untouched and previous.times[0] <= value.time <= previous.digests[measurement].last
+            was_covered = measurement in previous.digests and previous.times[0] <= value.time <= previous.digests[measurement].last
             if value.literal is None:
-                if is_copy:
-                    deleted[measurement] = max(value.time, deleted.get(measurement, value.time))
-            elif is_copy or self._overwrites or set(literals) <= {None, value.literal}:
+                if was_covered:
+                    surplus[measurement] = max(value.time, surplus.get(measurement, value.time))
+            elif (was_covered and measurement in untouched) or self._overwrites or set(literals) <= {None, value.literal}:
                 self._writer.add(value.series, value.field, [value.time], [value.literal])
             else:
                 self.record["conflicting_values"] += 1
+        for name in untouched.intersection(surplus) | _shrunk(content, previous, set(surplus) - untouched):
+            deleted[name] = max(surplus[name], deleted.get(name, surplus[name]))
         if deleted != previous.deleted:
             self.record["deleted"].append(span.name)
         return deleted
@@ -221,9 +226,24 @@ class Transfer(job.Job):
                 ["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]], SHOWN
             )
             raise FleetError(
-                "{0} values were not transferred and are saved in {1}: {2}".format(
-                    self.record["refused_values"], path_text(self.state.unsent_dir), reasons
+                "{0} could not be transferred (saved in {1}): {2}".format(
+                    plural(self.record["refused_values"], "value"), path_text(self.state.unsent_dir), reasons
                 ),
                 remedy="remove the cause and run again, or add {0} to fleet_accept to continue without them".format(unsent.ACCEPT),
                 reason="refused",
             )
+
+
+def _shrunk(content, previous, names):
+    # type: (Content, Baseline, Set[bytes]) -> Set[bytes]
+    """Return the measurements that now have fewer values, or end earlier, in the time range of their last transfer.
+
+    Where clients have written to the target too, this distinguishes a deletion on the source from their writes.
+    """
+    counts, ends_as_before = dict.fromkeys(names, 0), set()
+    for chunk in content.chunks(previous.times[0], previous.times[1], names) if names else ():
+        last = previous.digests[chunk.measurement].last
+        counts[chunk.measurement] += bisect.bisect(chunk.times, last)
+        if last in chunk.times:
+            ends_as_before.add(chunk.measurement)
+    return {name for name in names if counts[name] < previous.digests[name].values or name not in ends_as_before}
