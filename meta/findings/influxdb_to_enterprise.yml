@@ -45,8 +45,8 @@ join-disk-space:
   action: Free disk space.
 join-package:
   severity: error
-  meaning: "The data node or the OSS server is not available as a deb or rpm file."
-  action: Set `fleet_package` or `fleet_rollback_package`, or use the method `copy`.
+  meaning: "The data node or the OSS server is not available as a file that this host can install, or the OSS package cannot be removed."
+  action: Set `fleet_package` or `fleet_rollback_package`, or remove the packages that depend on the OSS package.
 join-unfinished:
   severity: error
   meaning: "A rollback of the join was interrupted."

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client that writes to a server, to a cluster or to both, as a file says, as long as another one is there.
+"""A client that writes to a server, to a cluster or to both, controlled through two files.
 
 Arguments: that file, the file for what was seen, the addresses of the server and of the data nodes. Standard input: user:password for
 the server.
@@ -22,7 +22,7 @@ PAUSE = 0.05
 
 
 def main(going_on: str, notes: str, old: str, *nodes: str) -> None:
-    """Go on until the end, and count on every data node what arrived of the points that all sides took."""
+    """Write until stopped, then count the acknowledged points on every data node."""
     user, _colon, password = sys.stdin.read().strip().partition(":")
     server, cluster = Influx(old, (user, password)), [Influx(node) for node in nodes]
     sides = {"old": [server], "both": [server, cluster[0]], "new": [cluster[0]]}

@@ -2,7 +2,7 @@
 - name: Copy the data
   ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_to_enterprise
 
-- name: Have the client write to both sides
+- name: Enable dual writes
   hosts: localhost
   gather_facts: false
   tasks:
@@ -14,7 +14,7 @@
         force: false
       changed_when: false
 
-    - name: Tell it
+    - name: Change the client's destinations
       ansible.builtin.copy:
         content: both
         dest: "{{ molecule_ephemeral_directory }}/clients-write-to"
@@ -24,18 +24,18 @@
 - name: Copy what was written meanwhile, and compare
   ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_to_enterprise
 
-- name: Have the client write to the cluster alone
+- name: Switch the client to the cluster
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Tell it
+    - name: Change the client's destinations
       ansible.builtin.copy:
         content: new
         dest: "{{ molecule_ephemeral_directory }}/clients-write-to"
         mode: "0644"
       changed_when: false
 
-- name: Take the server out of use
+- name: Retire the server
   ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_to_enterprise
   vars:
     influxdb_to_enterprise_finish: true

@@ -3,7 +3,7 @@
   hosts: influxdb
   gather_facts: false
   tasks:
-    - name: Write down what the server holds
+    - name: Read the server's data
       ansible.builtin.command:
         argv:
           - "{{ ansible_playbook_python }}"
@@ -16,7 +16,7 @@
       changed_when: false
       register: holdings
 
-    - name: Keep it for the verification
+    - name: Save the data for the verification
       ansible.builtin.copy:
         content: "{{ holdings.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/holdings.json"
@@ -26,11 +26,11 @@
 - name: Join the cluster and roll back
   ansible.builtin.import_playbook: join.yml
 
-- name: Have a client that writes
+- name: Generate writes
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start it
+    - name: Start the client
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml
       vars:
         clients_of: "{{ ['old1', 'data1', 'data2'] | map('extract', hostvars, 'ansible_host') }}"

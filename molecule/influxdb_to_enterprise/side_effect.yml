@@ -1,9 +1,9 @@
 ---
-- name: End the client, who wrote all the time
+- name: Stop the writes
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End it
+    - name: Stop the client
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
     - name: Keep the report of the last run, which the next one replaces

@@ -76,8 +76,11 @@ options:
         description: The data node's hinted handoff directory.
         type: path
         required: true
+      binary:
+        description: The path of the server's C(influxd). Required with an archive, whose binaries take the paths of the OSS ones.
+        type: path
       package:
-        description: The data node package, deb or rpm.
+        description: The data node's deb, rpm or C(.tar.gz) archive.
         type: dict
         required: true
         suboptions: &package
@@ -173,6 +176,7 @@ READY = {
 PLAN = dict(
     dict.fromkeys(PARTS + ("config_path", "config_src"), PATH),
     id=TEXT,
+    binary={"type": "path"},
     service={"type": "str", "default": "influxdb"},
     group={"type": "str", "default": "influxdb"},
     package={"type": "dict", "required": True, "options": PACKAGE},

@@ -14,7 +14,7 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads the record of M(dbfleet.upgrade.influxdb_join). With O(check), it also checks directories, disk space and name resolution.
+  - Reads the record of M(dbfleet.upgrade.influxdb_join). With O(check), it also checks directories, packages, disk space and DNS.
 attributes:
   check_mode:
     support: full
@@ -49,6 +49,14 @@ options:
         type: list
         elements: path
         default: []
+      packages:
+        description: The deb or rpm packages that must be removable, the server's first.
+        type: list
+        elements: str
+        default: []
+      binary:
+        description: The path of C(influxd), if an archive is to replace it.
+        type: path
       names:
         description: Host names that must resolve.
         type: list
@@ -82,6 +90,7 @@ checks:
   type: dict
   sample:
     obstacles: [/var/lib/influxdb/wal is a mount point]
+    package_obstacle: ""
     missing_files: []
     needed_bytes: 1150000
     disks: [{path: /var/lib/influxdb/data, free: 9000000, needed: 1150000}]
@@ -98,6 +107,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.ins
 CHECK = dict(
     {part: {"type": "path", "required": True} for part in PARTS},
     files={"type": "list", "elements": "path", "default": []},
+    packages={"type": "list", "elements": "str", "default": []},
+    binary={"type": "path"},
     names={"type": "list", "elements": "str", "default": []},
     addresses={"type": "list", "elements": "str", "default": []},
 )

@@ -26,10 +26,10 @@ description:
 attributes:
   check_mode:
     support: full
-    description: Reports whether any shard has changed since its transfer, and refuses what would be refused. Sends nothing.
+    description: Reports whether any shard has changed since its transfer, and validates the input. Sends nothing.
   diff_mode:
     support: none
-    description: The data of the source is the same before and after.
+    description: No diff is returned.
 options:
   connections:
     description: Number of concurrent write requests. Lower it to reduce the load on the target.
@@ -53,7 +53,7 @@ seealso:
   - module: dbfleet.upgrade.influxdb_compare
     description: Compare both sides afterwards.
   - module: dbfleet.upgrade.influxdb_hinted_handoff_info
-    description: See whether a data node that was down has all points.
+    description: Check that a data node that was down has caught up.
 notes:
   - Needs root, or the user of the service. Writes nothing to the server's directories.
   - Tested with InfluxDB Cluster and InfluxDB OSS as the target. Not tested on InfluxDB Enterprise.
@@ -83,7 +83,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 started:
-  description: Whether the transfer was started; false where one ran already, null with O(begin=false) and in check mode.
+  description: Whether this call started the transfer. False if one was running, null with O(begin=false) and in check mode.
   returned: success
   type: bool
 stored_values:
@@ -151,28 +151,28 @@ progress:
   type: dict
   contains:
     shards_total:
-      description: Number of the shards.
+      description: Number of shards.
       type: int
     shards_done:
-      description: Number of those that are finished.
+      description: Number of finished shards.
       type: int
     bytes_total:
       description: Size of the shards.
       type: int
     bytes_before:
-      description: Size of what was finished when the module began.
+      description: Size of the shards that were finished before this call.
       type: int
     bytes_done:
-      description: Size of what is finished.
+      description: Size of the finished shards.
       type: int
     bytes_per_second:
-      description: What was transferred in each second since the module began.
+      description: Average throughput of this call.
       type: int
     seconds_left:
-      description: At this speed; null until something is finished.
+      description: Estimated remaining time; null until a shard is finished.
       type: int
     shard:
-      description: The shard that is transferred now, null when all are done.
+      description: The current shard, null when all are done.
       type: str
   sample:
     shards_total: 13
@@ -191,10 +191,10 @@ reason:
   description:
     - Before anything is sent, V(source), the databases or shards are not as expected; V(policies), the target lacks a retention policy or
       keeps its points for a shorter time; V(running), another transfer runs.
-    - V(refused), the target did not take every value; V(unread), a shard could not be read;
-      V(busy), the target took no requests for O(patience); V(full), a data node cannot write to its disk; V(state),
+    - V(refused), the target rejected values; V(unread), a shard could not be read;
+      V(busy), the target was overloaded for O(patience); V(full), a data node cannot write to its disk; V(state),
       O(state_dir) is full.
-    - V(interrupted), the process of the transfer is gone; V(limit), it is not over yet; V(error), an internal error.
+    - V(interrupted), the transfer process has exited; V(limit), it is still running; V(error), an internal error.
     - V(credentials), V(tls), V(unreachable) or V(server), the target could not be queried.
   returned: failure
   type: str

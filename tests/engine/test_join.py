@@ -6,9 +6,11 @@
 
 import contextlib
 import hashlib
+import io
 import itertools
 import os
 import shutil
+import tarfile
 import threading
 import time
 from pathlib import Path
@@ -19,7 +21,9 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, leftovers
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
     conversion,
     directories,
@@ -44,7 +48,7 @@ class Host:
     """After a kill it reboots, which starts whichever product is installed. Each start checks that the files are that product's."""
 
     name = "join-test"
-    hold = release = reload = extend_start_timeout = reset_start_timeout = brought = nothing
+    hold = release = unmask = reload = extend_start_timeout = reset_start_timeout = brought = run = nothing
 
     def __init__(self, root):
         self.root, self.countdown = root, None
@@ -96,7 +100,7 @@ class Host:
                 patch.setattr(os, name, lambda *args, real=real, **more: self.tick() or real(*args, **more))
             action()
         killed, self.countdown, self.running = self.countdown < 0, None, None
-        if any(self.packages.values()):
+        if self.product():
             self.start()
         return killed
 
@@ -105,11 +109,15 @@ class Host:
             SimpleNamespace(port=1, timeout=0, ask=lambda one=one: self.running == one, passes=bool)
             for one in (DATA, OSS)
         )
-        clocks = {"now": time.time, "clock": time.time, "sleep": nothing, "run_command": nothing}
+        clocks = {"now": time.time, "clock": time.time, "sleep": nothing, "run_command": self.run}
         processes = SimpleNamespace(serving=nothing)
         return SimpleNamespace(
             service=self, packages=self, processes=processes, probe=new, old_probe=old, log=log, **clocks
         )
+
+    def product(self):
+        (name,) = [name for name, intact in self.packages.items() if intact] or [None]
+        return name
 
     def files(self):
         return [str(self.defaults)]
@@ -130,7 +138,7 @@ class Host:
 
     def start(self):
         self.tick()
-        (self.running,) = self.packages
+        self.running = self.product()
         assert (self.config.read_text(), self.defaults.read_text()) == (self.running, "GOGC=90")
         for part in directories.PARTS[:3]:
             assert Path(self.dirs[part], "oss").exists() == (self.running == OSS)
@@ -160,6 +168,71 @@ class Host:
             self.config.rename(f"{self.config}.rpmsave")
 
 
+def executable(version):
+    return b"\x7fELF".ljust(20, b"\1") + f"InfluxDB v{version}".encode()
+
+
+class ArchiveHost(Host):
+    """The data node is an archive. Its binaries are real files, whose content decides what starts."""
+
+    def __init__(self, root):
+        super().__init__(root)
+        self.bin, self.is_enabled = root / "lib/bin", True
+        self.unpack()
+        self.plan.update(binary=str(self.bin / "influxd"), package=self.pack("1.8.11-c1.2.0", "influxd", "influx"))
+        self.original = self.survey()
+
+    def unpack(self):
+        self.bin.mkdir(exist_ok=True)
+        (self.bin / "start.sh").write_text("influxd")
+        for name in ("influxd", "influx", "influx_tsm"):
+            (self.bin / name).write_bytes(executable("1.8.10"))
+            (self.bin / name).chmod(0o750)
+
+    def pack(self, version, *names):
+        path = str(self.root / f"{version}.tar.gz")
+        with tarfile.open(path, "w:gz") as archive:
+            for name in names:
+                member = tarfile.TarInfo(f"influxdb-{version}/{name}")
+                member.size = len(executable(version))
+                archive.addfile(member, io.BytesIO(executable(version)))
+        return {"name": OSS, "path": path, "sha256": files.digest_of(path)}
+
+    def run(self, argv, account=None):
+        if argv[1] == "version":
+            return Result(0, Path(argv[0]).read_text()[20:], "")
+        return Result(0, "\n".join(map(str, self.bin.iterdir())), "") if argv[1] == "-L" else Result(1, "", "")
+
+    def product(self):
+        content = (self.bin / "influxd").exists() and (self.bin / "influxd").read_bytes()
+        return {executable("1.8.10"): OSS, executable("1.8.11-c1.2.0"): DATA}.get(content)
+
+    def enable(self):
+        self.is_enabled = True
+
+
+class ArchiveToArchive(ArchiveHost):
+    def __init__(self, root):
+        super().__init__(root)
+        self.plan["old_packages"] = [self.pack("1.8.10", "influxd", "influx", "influx_tsm")]
+
+
+class PackageToArchive(ArchiveHost):
+    def brought(self, _name, path):
+        return path.endswith(".sh")
+
+    def install(self, path):
+        super().install(path)
+        self.unpack()
+
+    def remove(self, names):
+        if self.packages:
+            self.is_enabled = False
+            for path in self.bin.iterdir():
+                path.unlink()
+            super().remove(names)
+
+
 @pytest.fixture(autouse=True)
 def without_fsync(monkeypatch):
     monkeypatch.setattr(os, "fsync", nothing)
@@ -171,9 +244,12 @@ def host(tmp_path):
 
 
 @pytest.mark.parametrize("scenario", ["resume", "recover", "resume the rollback"])
-def test_a_kill_and_a_reboot_before_every_change(tmp_path, monkeypatch, scenario):
+@pytest.mark.parametrize(
+    "kind", [Host, *(pytest.param(one, marks=pytest.mark.extra) for one in (ArchiveToArchive, PackageToArchive))]
+)
+def test_a_kill_and_a_reboot_before_every_change(tmp_path, monkeypatch, scenario, kind):
     for changes in itertools.count():
-        host, action = Host(tmp_path / str(changes)), "join"
+        host, action = kind(tmp_path / str(changes)), "join"
         if scenario == "resume the rollback":
             host.join()
             action = "roll_back"
@@ -182,12 +258,40 @@ def test_a_kill_and_a_reboot_before_every_change(tmp_path, monkeypatch, scenario
             host.join()
             assert (host.running, host.config.stat().st_mode & 0o777) == (DATA, 0o640)
         host.roll_back()
-        assert (host.running, host.packages, host.is_enabled) == (OSS, {OSS: True}, False)
+        assert (host.running, host.packages, host.is_enabled) == (OSS, {OSS: True}, kind is not Host)
         assert host.survey() == host.original
         assert scenario == "recover" or (host.root / "lib/handoff.dbfleet-newer-1/queued").exists()
         if not killed:
             break
     assert changes > 25
+
+
+def test_an_archive_adopts_the_service_of_the_package_that_it_replaces(tmp_path, monkeypatch):
+    host, guard = PackageToArchive(tmp_path), CompactionGuard("influxdb", str(tmp_path / "root"))
+    monkeypatch.setattr(conversion, "CompactionGuard", lambda _name: guard)
+    (host.bin / "start.sh").write_text("influx_inspect buildtsi -compact-series-file")
+    host.join()
+    assert (host.running, host.packages, host.is_enabled, guard.is_loaded_by(guard.loader)) == (DATA, {}, True, True)
+    assert sorted(os.listdir(host.bin)) == ["influx", "influxd", "start.sh"]
+    assert (host.bin / "influx").stat().st_mode & 0o777 == 0o750
+    host.roll_back()
+    assert not guard.is_loaded_by(guard.loader)
+
+
+@pytest.mark.parametrize(("binary", "problem"), [(None, "option binary"), ("/opt/influxd", "not the installed")])
+def test_an_archive_needs_the_installed_binary(tmp_path, binary, problem):
+    host = PackageToArchive(tmp_path)
+    host.plan["binary"] = binary
+    with pytest.raises(FleetError, match=problem):
+        host.join()
+    assert (host.running, record.load(host.state_dir)) == (OSS, {})
+
+
+def test_a_package_that_others_depend_on_is_reported(host, monkeypatch):
+    monkeypatch.setattr(inspection, "run_command", lambda _argv: Result(1, "", "backup depends on\n influxdb"))
+    check = dict(host.dirs, files=[], names=[], addresses=[], packages=[OSS], binary=None)
+    found = inspection.inspect({"state_dir": host.state_dir, "check": check})["checks"]
+    assert found["package_obstacle"] == "influxdb cannot be removed: backup depends on influxdb"
 
 
 def test_check_mode_and_repetition_change_nothing(host):
@@ -255,6 +359,7 @@ def test_a_rollback_ends_the_transfer_of_a_killed_run(host, migration, server):
 def test_needs_on_one_file_system_add_up(host):
     Path(host.dirs["data_dir"], "1.tsm").write_bytes(bytes(1000))
     check = dict(host.dirs, files=[str(host.root / "license")], names=["localhost", "a..b"], addresses=["127.0.0.1"])
+    check.update(packages=[], binary=None)
     found = inspection.inspect({"state_dir": host.state_dir, "check": check})["checks"]
     assert [disk["needed"] for disk in found["disks"]] == [11500]
     assert (found["unresolved"], found["missing_files"], found["foreign_addresses"]) == (["a..b"], check["files"], [])

@@ -7,11 +7,16 @@
 from __future__ import annotations
 
 import copy
+import os
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
+import pytest
+import test_archives as archives
+import yaml
 from conftest import Run, task
-from test_influxdb_to_enterprise import ADMIN, Cluster, Server, production_server
+from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
 from test_resume import kill_at
 
 from dbfleet_lab import packages, production
@@ -92,6 +97,63 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     assert [production.differences(node, model) for node in others] == [[], []]
     again = server.move("--check").wait()
     assert again.code == 0, again.text
+
+
+INSTALLS = {
+    "archive": ("--version", "none"),
+    "deb": ("--version", "1.12.4", "--auth"),
+    "rpm": ("--version", "1.4.3", "--auth", "--image", "rhel8"),
+}
+PACKAGES = "(dpkg -l | grep ^ii; rpm -qa) 2>/dev/null | grep -E '^(ii +)?influxdb'; true"
+INSTALLATION = (
+    "find /etc /opt /usr/bin /usr/local/bin /usr/lib/influxdb /lib/systemd/ -path '*influx*' -not -type d"
+    f" -printf '%m %u %g %l ' -exec cksum {{}} ';' | sort; {PACKAGES}"
+)
+
+
+def enlarged_cluster(server: Server) -> Cluster:
+    """Return the cluster with the joined host in its inventory."""
+    inventory = yaml.safe_load(server.cluster.inventory.read_text())
+    own = yaml.safe_load(server.inventory.read_text())["influxdb"]
+    group = inventory["influxdb_enterprise"]
+    group["hosts"]["old1"] = {**group["hosts"]["data1"], **own["vars"], **own["hosts"]["old1"]}
+    path = server.folder / "enlarged.yml"
+    path.write_text(yaml.safe_dump(inventory))
+    return replace(server.cluster, inventory=path, count=100, variables=server.variables)
+
+
+@pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real binaries")
+@pytest.mark.parametrize("install", INSTALLS)
+def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path, install) -> None:
+    server = real_server(fleet, *INSTALLS[install])
+    host = Influx(server.address("old1"), ADMIN)
+    if install == "archive":
+        archives.unpack(server, "old1", archives.pack(tmp_path, "influxdb", "1.8.10"))
+        archives.start(server, "old1", "influxdb", "influxd", archives.DATA.format(auth=""))
+    server.sh("old1", "touch /etc/lsb-release")  # as on Ubuntu, where removing the deb deletes the unit
+    server.variables.update(
+        fleet_package={"file": str(archives.pack(tmp_path, "influxdb-cluster", archives.NEW))},
+        influxdb_admin_user=ADMIN[0],
+        influxdb_admin_password=ADMIN[1],
+        influxdb_to_enterprise_method="join",
+    )
+    before = host.wait(60), server.state(), server.sh("old1", INSTALLATION)
+    model = load_production(server)
+    add_names(server)
+
+    kill_at(server.move(influxdb_to_enterprise_passwords={}), task(ROLE, "Locate the server's directories"))
+    verified(server.move(influxdb_to_enterprise_passwords={}))
+    server.sh("old1", "systemctl restart influxdb")
+    host.close()
+    assert (host.wait(60), server.state(), server.sh("old1", PACKAGES)) == (archives.NEW, before[1], "")
+    assert production.differences(host, model) == []
+    upgrade = enlarged_cluster(server).run("--limit", "old1", fleet_target_version="1.2.0")
+
+    verified(server.move(playbook="rollback", fleet_hosts="old1"))
+    host.close()
+    assert (host.wait(60), server.state(), server.sh("old1", INSTALLATION)) == before
+    assert production.differences(host, model) == []
+    assert (upgrade.code, upgrade.statuses()) == (0, {"old1": "nothing"}), upgrade.text
 
 
 def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]) -> None:

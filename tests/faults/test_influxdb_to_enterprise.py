@@ -1,17 +1,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A server whose data moves into a cluster, in runs that are cut off, and with clients and clusters that are not as they should be."""
+"""Migrations into a cluster with interrupted runs, clients that keep writing, and failing data nodes."""
 
 from __future__ import annotations
 
 import os
+import signal
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import pytest
 from conftest import Fleet, Run, task
-from test_resume import kill_at
+from test_resume import kill_at, wait_for_output
 
 from dbfleet_lab import production
 from dbfleet_lab.clients import Writer
@@ -26,7 +27,7 @@ PASSWORDS = {"influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader
 
 @dataclass
 class Server(Fleet):
-    """One of 1.8.10, with data. cluster is the other inventory."""
+    """The OSS server. cluster is the target's fleet."""
 
     playbook: ClassVar[str] = "influxdb"
     cluster: Fleet | None = None
@@ -38,11 +39,11 @@ class Server(Fleet):
         return self.start("-i", str(self.cluster.inventory), *options, playbook=playbook, **settings)
 
     def state(self) -> str:
-        """Return what systemd says of the service."""
+        """Return whether the service is active and enabled."""
         return self.sh("old1", "systemctl is-active influxdb; systemctl is-enabled influxdb; true")
 
     def data_nodes(self) -> list[Influx]:
-        """Return the cluster's."""
+        """Return a client for each data node."""
         assert self.cluster
         return [Influx(self.cluster.address(node)) for node in ("data1", "data2")]
 
@@ -89,6 +90,24 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
     assert min(rows) >= len(alone.acknowledged)
 
 
+def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server) -> None:
+    """The controller is paused between its last check and the stop. Another client's surplus must not hide them."""
+    run = server.move(influxdb_to_enterprise_finish=True)
+    wait_for_output(run, task("influxdb_to_enterprise", "Record that the server is being stopped"))
+    run.process.send_signal(signal.SIGSTOP)
+    try:
+        for side, name, count in (
+            (Influx(server.address("old1"), ADMIN), "unseen", 213),
+            (server.data_nodes()[0], "other", 500),
+        ):
+            side.write("metrics", "autogen", [f"events,client={name},n={n} value=1i" for n in range(count)])
+    finally:
+        run.process.send_signal(signal.SIGCONT)
+    finished(server, run.wait())
+    for node in server.data_nodes():
+        assert len(node.query("SELECT value FROM metrics..events WHERE client = 'unseen'")[0]["values"]) == 213
+
+
 @pytest.mark.parametrize(
     "words",
     [
@@ -97,7 +116,7 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
         task("influxdb_to_enterprise", "Compare every value with each data node"),
     ],
 )
-def test_a_killed_controller(server: Server, words: str) -> None:
+def test_a_killed_run_resumes(server: Server, words: str) -> None:
     kill_at(server.move(influxdb_to_enterprise_finish=True), words)
     assert server.state().split() == ["active", "enabled"]
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
@@ -120,8 +139,8 @@ def test_a_run_killed_after_the_stop_resumes_and_restarts_the_server_on_a_differ
     assert [row[1] for row in new.query("SELECT state FROM metrics..orders")[0]["values"]] == ["paid", "late"]
 
 
-def test_a_database_of_the_same_name_is_not_touched_unasked(server: Server) -> None:
-    """Nor does a field of another type there keep anything else from being copied. Each shard has types of its own."""
+def test_a_database_of_the_same_name_is_a_blocker(server: Server) -> None:
+    """Once it is accepted, a field type conflict is reported."""
     node = server.data_nodes()[0]
     node.query("CREATE DATABASE metrics")
     node.write("metrics", "autogen", ["cpu,host=strange usage=1i 1423440001000000000"])
@@ -143,7 +162,7 @@ systemctl start influxdb
 cat /dev/zero > /dev/shm/filled || true"""
 
 
-def test_a_data_node_without_room_is_named_and_the_next_run_goes_on(server: Server) -> None:
+def test_a_full_data_node_is_named_and_the_next_run_resumes(server: Server) -> None:
     """/dev/shm is a disk of 64 MB in each container."""
     assert server.cluster
     waiting = server.move().wait()
@@ -158,7 +177,7 @@ def test_a_data_node_without_room_is_named_and_the_next_run_goes_on(server: Serv
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
-def test_a_data_node_that_is_away_while_data_is_copied_has_it_later(server: Server) -> None:
+def test_a_data_node_that_is_down_postpones_the_migration(server: Server) -> None:
     assert server.cluster
     run = server.move(influxdb_to_enterprise_finish=True)
     server.cluster.sh("data2", "systemctl stop influxdb")
@@ -187,24 +206,31 @@ def test_a_damaged_shard_stops_the_source_only_if_accepted(server: Server) -> No
 ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; systemctl restart influxdb"
 
 
-def production_server(fleet: Callable[..., Any]) -> tuple[Server, Model]:
+def real_server(fleet: Callable[..., Any], *options: str) -> Server:
     """Start real servers with authentication. The password of the cluster's administrator is also the name of a database."""
     if not os.environ.get("DBFLEET_LAB_PACKAGES"):
         pytest.skip("needs real packages of InfluxDB Cluster")
     root = ("root", production.TELEMETRY)
     login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}
-    options = ("--version", "1.8.10", "--auth", "--prefix", "old", "--data", "none")
-    server = fleet(*options, kind=Server, **login)
+    server = fleet(*options, "--prefix", "old", "--data", "none", kind=Server, **login)
     server.cluster = fleet(
         "--product", "influxdb-data", "--nodes", "2", "--version", "1.2.0", "--data", "none", kind=Cluster
     )
     server.data_nodes()[0].query(f"CREATE USER root WITH PASSWORD '{root[1]}' WITH ALL PRIVILEGES")
     for node in ("data1", "data2"):
         server.cluster.sh(node, ENABLE_AUTH)
+    return server
+
+
+def load_production(server: Server) -> Model:
     old = Influx(server.address("old1"), ADMIN)
     flush = "influxd backup -database telemetry -since 2200-01-01T00:00:00Z $(mktemp -d)"
-    model = production.load(old, os.environ.get("DBFLEET_SIZE", "full"), flush=lambda: server.sh("old1", flush))
-    return server, model
+    return production.load(old, os.environ.get("DBFLEET_SIZE", "full"), flush=lambda: server.sh("old1", flush))
+
+
+def production_server(fleet: Callable[..., Any]) -> tuple[Server, Model]:
+    server = real_server(fleet, "--version", "1.8.10", "--auth")
+    return server, load_production(server)
 
 
 def test_production_data_with_authentication_and_a_client_that_switches(fleet: Callable[..., Any]) -> None:

@@ -58,12 +58,16 @@ if not record.get("finished"):
 
 def kill_at(run: Run, words: str) -> None:
     """Kill the controller as soon as its output contains the text."""
+    wait_for_output(run, words)
+    run.kill()
+
+
+def wait_for_output(run: Run, words: str) -> None:
     end = time.monotonic() + PATIENCE
     while words not in run.text:
         assert run.process.poll() is None, f"the run ended before it said {words!r}:\n{run.text}"
         assert time.monotonic() < end, f"no {words!r} in:\n{run.text}"
         time.sleep(0.01)
-    run.kill()
 
 
 def frozen_swap(one: Fleet, step: str, node: str = "influx1") -> subprocess.Popen[str]:

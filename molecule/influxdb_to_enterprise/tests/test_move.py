@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every data node has all that the server held and the client wrote; the server is out of use."""
+"""Every data node has all that the server held and the client wrote; the server is retired."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_nothing_that_the_client_wrote_is_missing() -> None:
     assert seen["arrived"] == [sum(seen["written"].values())] * 2
 
 
-def test_the_server_is_out_of_use_and_its_data_where_it_was(host: Host) -> None:
+def test_the_server_is_retired_and_keeps_its_data(host: Host) -> None:
     service = host.service("influxdb")
     assert not service.is_running
     assert not service.is_enabled
@@ -56,7 +56,7 @@ def test_the_first_run_named_the_client_that_wrote_to_the_server_alone() -> None
     assert node["reason"].startswith("Have these clients write to the cluster too")
 
 
-def test_the_last_run_proved_it_and_the_next_one_had_nothing_to_do() -> None:
+def test_the_last_run_verified_the_data_and_the_next_one_had_nothing_to_do() -> None:
     last, [node] = noted("report-last/report.json"), noted("report/report.json")["nodes"]
     assert last["verdict"].startswith("All data of old1 is in an InfluxDB cluster 1.8.11-c1.2.0")
     assert node["status"] == "nothing"

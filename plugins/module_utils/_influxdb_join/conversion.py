@@ -4,7 +4,7 @@
 
 """Converts a standalone InfluxDB server into an empty data node, and back.
 
-Directories move only while neither package is installed, so a reboot cannot start one product on the files of the other.
+Directories move only while neither product is installed, so a reboot cannot start one product on the files of the other.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -17,8 +17,15 @@ import os
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record, service_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
+    archive_install,
+    directories,
+    record,
+    service_files,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import read_bytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import SELINUX, Starting
@@ -46,7 +53,9 @@ def converge(params, check_mode, make_node=node_from):
         if not known and params["state"] != "data_node":
             return {"changed": False, "phase": None, "seconds": None}
         known = known or _validated(params["plan"], params["state_dir"])
-        node = make_node(dict(known, rollback_package=None), store.log)
+        old = known["old_packages"][0]
+        binary = known["binary"] if archive_install.is_archive(old) else None
+        node = make_node(dict(known, package=old, rollback_package=None, binary=binary, state_dir=params["state_dir"]), store.log)
         return Conversion(params["state_dir"], known, node).reach(params["state"], check_mode)
     except EnvironmentError as error:
         raise FleetError("The conversion failed: {0}".format(error), remedy="fix the cause and run again", reason="io")
@@ -63,6 +72,8 @@ def _validated(plan, state_dir):
     problems = directories.obstacles(found, [state_dir, plan["config_path"]])
     packages = [plan["package"]] + plan["old_packages"]
     problems += ["{0} has another SHA-256".format(one["path"]) for one in packages if files.digest_of(one["path"]) != one["sha256"]]
+    if any(map(archive_install.is_archive, packages)) and not (plan["binary"] and archive_install.is_archive(plan["package"])):
+        problems.append("an archive needs the option binary, and only an archive can replace one")
     if problems:
         raise FleetError("The server cannot be converted: {0}".format("; ".join(problems)), reason="input")
     try:
@@ -73,13 +84,15 @@ def _validated(plan, state_dir):
 
 
 class Conversion(object):
-    """Each step can be repeated from its start. known: the record; node: the service, package manager and probes."""
+    """Each step can be repeated from its start. known: the record; node: the service, the OSS package manager and probes."""
 
     def __init__(self, state_dir, known, node):
         # type: (str, Dict[str, Any], Any) -> None
         self._state_dir, self._known, self._node = state_dir, known, node
         self._backup = record.backup_dir(state_dir, known)
         self._old_names = [one["name"] for one in known["old_packages"]]
+        self._to_archive, self._from_archive = map(archive_install.is_archive, (known["package"], known["old_packages"][0]))
+        self._guard = CompactionGuard(node.service.name)
         self._conffiles = ConffileGuard(node.packages, os.path.join(self._backup, "packages"))
 
     def reach(self, state, check_mode):
@@ -134,15 +147,17 @@ class Conversion(object):
     def _save(self):
         # type: () -> None
         known, node = self._known, self._node
+        adopted = self._describe_installation() if self._to_archive else {"files": [], "directories": []}
         files.remove_entry(self._backup)
         make_dir(self._backup)
         files.copy_entry(known["config_src"], os.path.join(self._backup, NODE_CONFIG))
         self._conffiles.save(self._old_names)
         parents = {os.path.dirname(one["path"]) for one in known["directories"].values()} | {"/var/log/influxdb"}
+        parents.update(adopted["directories"])
         known.update(
             package=self._keep(known["package"]),
             old_packages=[self._keep(one) for one in known["old_packages"]],
-            files=service_files.save(node, self._old_names[0], known["config_path"], self._backup),
+            files=service_files.save(node, self._old_names[0], [known["config_path"]] + adopted["files"], self._backup),
             parents=[dict(files.ownership(path), below=False) for path in sorted(parents) if os.path.isdir(path)],
             runtime=runtime.record([node.service.name], node.processes),
             config_file=os.path.realpath(known["config_path"]),
@@ -150,6 +165,18 @@ class Conversion(object):
         )
         files.sync_tree(self._backup)
         self._record(phase=record.REPLACING, began=node.now())
+
+    def _describe_installation(self):
+        # type: () -> Dict[str, Any]
+        """Record the binaries that an archive replaces, and return the files and directories that the data node adopts."""
+        found = archive_install.describe(self._known["binary"], "" if self._from_archive else self._old_names[0], self._node.run_command)
+        compacts = any(b"-compact-series-file" in read_bytes(path) for path in found["files"])
+        self._known.update(binaries=found["binaries"], adds_guard=compacts and not self._guard.is_loaded_by(self._guard.loader))
+        return dict(found, files=found["files"] + service_files.runlevel_links(self._node.service.name))
+
+    def _binaries(self):
+        # type: () -> archive_install.Binaries
+        return archive_install.Binaries(self._known["binaries"], self._backup, self._node.run_command)
 
     def _keep(self, package):
         # type: (Dict[str, Any]) -> Dict[str, Any]
@@ -174,7 +201,10 @@ class Conversion(object):
     def _configure_data_node(self):
         # type: () -> None
         known = self._known
-        service_files.restore([one for one in known["files"] if one["edited"] and one["path"] != known["config_file"]])
+        kept = [one for one in known["files"] if one["edited"] or self._to_archive]
+        service_files.restore([one for one in kept if one["path"] != known["config_file"]])
+        if known.get("adds_guard"):
+            self._guard.install()
         service_files.make_parent(known["config_path"])
         files.replace_file(os.path.join(self._backup, NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
 
@@ -196,6 +226,8 @@ class Conversion(object):
         self._record(phase=record.RESTORING)
         self._stop()
         self._remove([known["package"]])
+        if known.get("adds_guard"):
+            self._guard.remove()
         for directory in known["directories"].values():
             directories.restore(directory)
         self._record(checksums={})  # from here on, the server may start and change its files
@@ -209,6 +241,15 @@ class Conversion(object):
         self._record(phase=record.JOINED if self._known["phase"] == record.STARTED else record.ROLLED_BACK)
 
     def _remove(self, packages):
+        # type: (List[Dict[str, Any]]) -> None
+        if self._from_archive:
+            self._binaries().disable()
+        elif not archive_install.is_archive(packages[0]):
+            self._remove_packages(packages)
+        elif not self._node.packages.installed(self._old_names[0]).version:  # otherwise the binaries are the package's
+            self._binaries().delete()
+
+    def _remove_packages(self, packages):
         # type: (List[Dict[str, Any]]) -> None
         manager, names = self._node.packages, [one["name"] for one in packages]
         try:
@@ -224,9 +265,10 @@ class Conversion(object):
     def _install_stopped(self, packages):
         # type: (List[Dict[str, Any]]) -> None
         """Some packages start their service."""
+        manager = self._binaries() if archive_install.is_archive(packages[0]) else self._node.packages
         self._node.service.hold()
         try:
-            self._node.packages.install(*[one["path"] for one in packages])
+            manager.install(*[one["path"] for one in packages])
         finally:
             self._node.service.release()
         self._stop()
@@ -240,11 +282,14 @@ class Conversion(object):
         configure()
         service_files.remove_leftovers(known["files"])
         live = list(known["directories"].values())
-        for directory in known["parents"] + live:
+        for directory in known["parents"]:  # empty ones are removed with their package
+            directories.create(directory)
+        for directory in live:
             files.restore_owner(directory)
         runtime.restore(known["runtime"], node.processes)
-        if known["enabled"] is False:
-            node.service.disable()
+        if known["enabled"] is not None:  # removing a package disables or masks its unit, and installing one enables it
+            node.service.unmask()
+            (node.service.enable if known["enabled"] else node.service.disable)()
         if any(map(os.path.exists, SELINUX)):
             node.run_command(["restorecon", "-R"] + [one["path"] for one in known["files"] + live])
 

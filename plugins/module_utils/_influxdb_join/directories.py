@@ -84,13 +84,13 @@ def set_aside(directory):
     """Replace a directory with an empty one."""
     path = directory["path"]
     if not os.path.isdir(path + SAVED):
-        _create(directory)
+        create(directory)
         os.rename(path, path + SAVED)
-    _create(directory)
+    create(directory)
     files.sync_path(os.path.dirname(path))
 
 
-def _create(directory):
+def create(directory):
     # type: (Dict[str, Any]) -> None
     if not os.path.isdir(directory["path"]):
         os.makedirs(directory["path"])

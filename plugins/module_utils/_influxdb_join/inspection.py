@@ -13,12 +13,14 @@ import os
 import socket
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import disk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser, stored_metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories, record
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import archive_install, directories, record
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -53,12 +55,29 @@ def _check(params, state_dir):
     needed = _needed_bytes(found)
     return {
         "obstacles": directories.obstacles(found, [state_dir] + params["files"]),
+        "package_obstacle": _package_obstacle(params["packages"], params["binary"], run_command),
         "missing_files": [path for path in params["files"] if not os.path.isfile(path)],
         "needed_bytes": sum(needed.values()),
         "disks": _disks(needed),
         "unresolved": [name for name in params["names"] if not _resolves(name)],
         "foreign_addresses": [address for address in params["addresses"] if not _is_local(address)],
     }
+
+
+def _package_obstacle(names, binary, run):
+    # type: (List[str], Optional[str], Callable[..., Any]) -> str
+    """Return why the packages cannot be removed or an archive cannot replace the binary, or ""."""
+    if names:
+        is_rpm = installed.package(names[0], run)["manager"] == "rpm"
+        removal = run((["rpm", "-e", "--test"] if is_rpm else ["dpkg", "--dry-run", "--log=/dev/null", "--remove"]) + names)
+        if removal.rc:
+            return "{0} cannot be removed: {1}".format(names[0], " ".join(removal.err.split()))
+    try:
+        if binary:
+            archive_install.describe(binary, names[0] if names else "", run)
+    except FleetError as error:
+        return str(error)
+    return ""
 
 
 def _needed_bytes(found):

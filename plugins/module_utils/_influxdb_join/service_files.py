@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import glob
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
@@ -19,10 +20,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def save(node, package, config, backup):
-    # type: (Any, str, str, str) -> List[Dict[str, Any]]
+def save(node, package, others, backup):
+    # type: (Any, str, List[str], str) -> List[Dict[str, Any]]
     """Copy the files, and the targets of those that are links, into the backup directory. Return their entries."""
-    named = node.service.files() + [one.location for one in node.packages.conffiles().listed(package)] + [config]
+    named = node.service.files() + [one.location for one in node.packages.conffiles().listed(package)] + others
     paths = {path for one in named for path in (one, os.path.realpath(one)) if os.path.isfile(path) and not path.startswith("/run/")}
     entries = []
     for number, path in enumerate(sorted(paths)):
@@ -30,6 +31,12 @@ def save(node, package, config, backup):
         files.copy_entry(path, copy)
         entries.append({"path": path, "copy": copy, "edited": not node.packages.brought(package, path), "leftovers": _leftovers(path)})
     return entries
+
+
+def runlevel_links(service):
+    # type: (str) -> List[str]
+    """Return the links that enable an init script."""
+    return glob.glob("/etc/rc?.d/[SK][0-9][0-9]" + service)
 
 
 def restore(entries):

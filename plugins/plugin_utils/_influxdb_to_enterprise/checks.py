@@ -11,17 +11,23 @@ from collections.abc import Sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import databases
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import (
+    Migration,
+    databases,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Finding,
+)
 
 
 def against_the_move(
-    move: Facts, cluster: Facts, trial: Facts, users: Facts | None = None, down: Sequence[str] = ()
+    move: Migration, cluster: Facts, dry_run: Facts, users: Facts | None = None, down: Sequence[str] = ()
 ) -> list[Finding]:
     """Return the preflight findings that both methods share.
 
-    cluster is the result of influxdb_cluster_info, trial that of influxdb_metadata and users that of influxdb_cluster_users in
+    cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
     check mode, each failed or not. down lists the members that may be down.
     """
     if move["error"]:
@@ -35,16 +41,21 @@ def against_the_move(
         versions = some(sorted(cluster["versions"])) or "none"
         message = f"The cluster members do not run one version: {versions}"
         found.append(finding("cluster-mixed", "error", message, "finish the cluster's upgrade first"))
-    if "made" not in trial:
-        return [*found, refused("cluster-unchecked", trial)]
-    return [*found, *_database_findings(move, trial), *_user_findings(trial, users or {}), *_warnings(move, trial)]
+    if "made" not in dry_run:
+        return [*found, refused("cluster-unchecked", dry_run)]
+    return [
+        *found,
+        *_database_findings(move, dry_run),
+        *_user_findings(dry_run, users or {}),
+        *_warnings(move, dry_run),
+    ]
 
 
-def _database_findings(move: Facts, trial: Facts) -> list[Finding]:
+def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
     names = databases(move)
     if not names:
         return [finding("databases-none", "error", "No database is selected", "see influxdb_to_enterprise_databases")]
-    others = [name for name in names if name in trial["databases"] and name not in move["note"].get("made", ())]
+    others = [name for name in names if name in dry_run["databases"] and name not in move["note"].get("made", ())]
     if not others:
         return []
     message = f"These databases already exist in the cluster: {some(others)}"
@@ -52,8 +63,8 @@ def _database_findings(move: Facts, trial: Facts) -> list[Finding]:
     return [finding("database-exists", "blocker", message, remedy)]
 
 
-def _user_findings(trial: Facts, users: Facts) -> list[Finding]:
-    missing = [name for name in trial["without_password"] if name not in users.get("created", ())]
+def _user_findings(dry_run: Facts, users: Facts) -> list[Finding]:
+    missing = [name for name in dry_run["without_password"] if name not in users.get("created", ())]
     if not missing:
         return []
     why = problem_of(users.get("msg") or "the cluster does not accept them")
@@ -62,10 +73,10 @@ def _user_findings(trial: Facts, users: Facts) -> list[Finding]:
     return [finding("password-missing", "blocker", message, remedy)]
 
 
-def _warnings(move: Facts, trial: Facts) -> list[Finding]:
+def _warnings(move: Migration, dry_run: Facts) -> list[Finding]:
     """Return the findings about dropped databases and subscriptions, and differing metadata."""
     found = []
-    dropped = sorted(set(move["note"].get("made", ())).intersection(trial["databases"]) - set(databases(move)))
+    dropped = sorted(set(move["note"].get("made", ())).intersection(dry_run["databases"]) - set(databases(move)))
     if dropped:
         message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
         found.append(finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted"))
@@ -74,8 +85,8 @@ def _warnings(move: Facts, trial: Facts) -> list[Finding]:
         message = f"Subscriptions are not copied: {some(subscriptions)}"
         remedy = "create them in the cluster after the migration"
         found.append(finding("subscriptions", "warning", message, remedy))
-    if trial["different"]:
-        message = f"The cluster's metadata will differ: {some(trial['different'])}"
+    if dry_run["different"]:
+        message = f"The cluster's metadata will differ: {some(dry_run['different'])}"
         found.append(finding("metadata-differs", "warning", message, "change it manually if needed"))
     return found
 

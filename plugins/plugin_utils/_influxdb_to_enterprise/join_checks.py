@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.join_facts import is_member
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import Migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
@@ -26,13 +27,14 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting
 def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Finding]:
     """Return the findings about the installation, the package and the configuration. The other checks depend on these."""
     found = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
-    if node["package"].get("manager") == "archive":
-        message = "The server is installed from an archive, and a join replaces a deb or rpm package"
-        found.append(finding("join-package", "error", message, "use influxdb_to_enterprise_method=copy"))
-    elif package.get("manager") not in ("dpkg", "rpm"):
-        message = "A join needs the data node's deb or rpm file; archives and repositories are not supported"
-        remedy = "set fleet_package to the file or URL of influxdb-data, or use influxdb_to_enterprise_method=copy"
-        found.append(finding("join-package", "error", message, remedy))
+    if package.get("manager") not in ("archive", node["package"]["manager"]):
+        kinds = {"dpkg": "deb or tar archive", "rpm": "rpm or tar archive"}.get(
+            node["package"]["manager"], "tar archive"
+        )
+        message = f"A join of this server needs the data node as a file: {kinds}"
+        found.append(finding("join-package", "error", message, "set fleet_package to its path or URL"))
+    elif package["manager"] == "archive" and "/usr/bin/influxd" not in package["files"]:
+        found.append(finding("join-package", "error", "The archive has no influxd", "use the data node's archive"))
     if node["resume"]:
         message = f"The upgrade to {node['resume']['target']} is unfinished"
         found.append(finding("swap-unfinished", "error", message, "finish it, or run dbfleet.upgrade.recover"))
@@ -47,7 +49,7 @@ def package_findings(installation: Facts, package: Facts, name: str, rollback: F
     if "unmet" in installation:
         own = (f"conflicts with {name} ", f"breaks {name} ")
         others["unmet"] = [one for one in installation["unmet"] if not f"{one['relation']} ".startswith(own)]
-        others["displaced"] = [one for one in installation["displaced"] if one["name"] != name or one["needed"]]
+        others["displaced"] = [one for one in installation["displaced"] if one["name"] != name]
     missing = [] if "source" in rollback else [refused("join-package", rollback, "set fleet_rollback_package")]
     return [*of_installation(others, package), *missing]
 
@@ -64,6 +66,9 @@ def _storage(checks: Facts, peers: Facts) -> Iterator[Finding]:
     if checks["obstacles"]:
         message = f"The server's directories cannot be moved aside: {name_list(checks['obstacles'])}"
         yield finding("join-directories", "error", message, "give each its own directory below the mount point")
+    if checks["package_obstacle"]:
+        remedy = "remove the packages that depend on it, or repair its installation"
+        yield refused("join-package", {"msg": checks["package_obstacle"]}, remedy)
     if checks["missing_files"]:
         yield finding(
             "join-config", "error", f"Missing on the host: {name_list(checks['missing_files'])}", "copy it there"
@@ -112,7 +117,7 @@ def cluster_findings(cluster: Facts, config: Facts, data_node: Facts, addition: 
     return found
 
 
-def data_findings(move: Facts, metadata: Facts, replication: int, writers: Sequence[str]) -> list[Finding]:
+def data_findings(move: Migration, metadata: Facts, replication: int, writers: Sequence[str]) -> list[Finding]:
     """Return the findings about clients and data. metadata: all that the server has."""
     found = []
     if writers:
@@ -128,7 +133,7 @@ def data_findings(move: Facts, metadata: Facts, replication: int, writers: Seque
     return found
 
 
-def resume_findings(findings: Sequence[Finding], join: Facts, move: Facts, replication: int) -> list[Finding]:
+def resume_findings(findings: Sequence[Finding], join: Facts, move: Migration, replication: int) -> list[Finding]:
     """Return the findings of an interrupted join. Missing replicas are expected before its rebalance."""
     if join["phase"] not in (record.REPLACING, record.STARTED):
         message = "A rollback of the join is unfinished"

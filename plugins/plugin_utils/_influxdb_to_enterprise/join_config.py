@@ -14,6 +14,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
@@ -32,7 +33,7 @@ _HOSTNAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 _KEY = re.compile(r"[\w-]*")
 
 
-def node_config(file: Facts, node: Facts, options: Facts) -> str:
+def node_config(file: Facts, node: InfluxNode, options: Facts) -> str:
     """Return the server's configuration (the result of slurp) with the settings that a data node needs."""
     text = slurp_text(file, node["config_path"]).removeprefix(MARK)
     sheet = TomlEditor(text)
@@ -43,7 +44,7 @@ def node_config(file: Facts, node: Facts, options: Facts) -> str:
     return str(sheet)
 
 
-def _changes(text: str, node: Facts, options: Facts) -> dict[tuple[str, str], Any]:
+def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str], Any]:
     look = _lookup(text, node)
     bind = Address.of(look.text(("", "bind-address"), ":8088"), "bind-address")
     handoff = posixpath.join(posixpath.dirname(node["settings"]["data_dir"].rstrip("/")), "hh")
@@ -67,7 +68,7 @@ def _changes(text: str, node: Facts, options: Facts) -> dict[tuple[str, str], An
     return changes
 
 
-def config_facts(file: Facts, node: Facts, options: Facts) -> dict[str, Any]:
+def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any]:
     """Return the data node's effective settings and a masked diff, or {"error": message}."""
     try:
         old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
@@ -112,7 +113,7 @@ def _validate(look: Lookup, version: str) -> None:
             )
 
 
-def _lookup(text: str, node: Facts) -> Lookup:
+def _lookup(text: str, node: InfluxNode) -> Lookup:
     return Lookup(parse(text, node["config_path"]), node["environment"], release(node["version"]))
 
 

@@ -11,40 +11,51 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.record import JOINED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.rebalancing import FILLED, endpoints
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import Migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, NodeSummary, Recovery
 
 Facts = Mapping[str, Any]
 
 
-def join_node(summary: Facts, join: Facts, package: Facts, hosts: Sequence[str]) -> dict[str, Any]:
+def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence[str]) -> NodeSummary:
     """Return fleet_node. Servers that join the same cluster share a name, so that the planner takes one at a time."""
-    common = {**summary, "path": "influxdb_to_enterprise_join", "cluster": f"joining-{hosts[0]}", "verified": False}
+    common: NodeSummary = {
+        **summary,
+        "path": "influxdb_to_enterprise_join",
+        "cluster": f"joining-{hosts[0]}",
+        "verified": False,
+    }
     if not join:
         # Both packages are staged and copied to the backup, and the old one may have to be rebuilt.
         needed = 4 * int(package.get("size") or 0) + 2 * int(package.get("installed_size") or 0)
         return {**common, "moved": False, "package": package_facts(package), "disk_needed": needed}
     context = join["context"]
-    recorded = {
+    return {
+        **common,
         "version": context["target" if join["phase"] == JOINED else "source"],
         "target_version": context["target"],
         "package_manager": context["manager"],
+        "moved": join["phase"] == JOINED,
     }
-    return {**common, **recorded, "moved": join["phase"] == JOINED}
 
 
-def join_changes(kept: Facts, join: Facts) -> dict[str, Any]:
+def join_changes(kept: Recovery, join: Facts) -> Recovery:
     """Return fleet_kept: the change that recover (unfinished) or rollback (last) undoes."""
-    changes = {**kept, "unfinished": None, "last": None}
+    changes: Recovery = {**kept, "unfinished": None, "last": None}
     if join:
-        change = {"id": join["id"], "source": join["context"]["source"], "target": join["context"]["target"]}
+        change: Change = {"id": join["id"], "source": join["context"]["source"], "target": join["context"]["target"]}
         changes["last" if join["phase"] == JOINED else "unfinished"] = change
     return changes
 
 
-def join_plan(node: Facts, config: Facts, move: Facts, staged: Sequence[Facts], timeout: int) -> dict[str, Any]:
+def join_plan(
+    node: InfluxNode, config: Facts, move: Migration, staged: Sequence[Facts], timeout: int
+) -> dict[str, Any]:
     """Return most of the option plan of influxdb_join. staged: the results of node_package, the new package first."""
     new, *old = ({key: one[key] for key in ("path", "name", "version", "sha256")} for one in staged)
     return {
@@ -81,7 +92,7 @@ def join_endpoints(cluster: Facts, hosts: Sequence[str], hostvars: Facts, host: 
     return [*others, own]
 
 
-def with_data_nodes(move: Facts, nodes: Sequence[Facts], replication: int) -> dict[str, Any]:
+def with_data_nodes(move: Migration, nodes: Sequence[Facts], replication: int) -> Migration:
     """Return the migration into the enlarged cluster."""
     data_nodes = [{"host": one["host"], "port": one["port"]} for one in nodes]
     return {**move, "data_nodes": data_nodes, "copies": migration.replication_factor(replication, len(nodes))}

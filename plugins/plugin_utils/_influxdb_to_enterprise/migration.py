@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
-from typing import Any
+from typing import Any, TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.inventory import (
     data_nodes,
     speaks_https,
@@ -26,7 +27,21 @@ MAX_DEFAULT_REPLICAS = 3
 """The highest default replication factor. More replicas slow down writes."""
 
 
-def release_of(cluster: Facts) -> str:
+class Migration(TypedDict):
+    """The fact influxdb_to_enterprise_move."""
+
+    api: Facts  # the server's endpoint
+    error: str | None  # why its metadata is unknown
+    note: Facts  # the state file: made (the databases that the migration created), stopping, moved
+    stopped: bool  # by an interrupted run
+    metadata: Facts  # the selected databases and users
+    release: str  # the cluster's version
+    data_nodes: Sequence[Facts]
+    ssl: bool
+    copies: int  # the replication factor
+
+
+def _cluster_version(cluster: Facts) -> str:
     """Return the cluster's version, or an empty string if it is mixed or unknown."""
     return str(next(iter(cluster["versions"]))) if len(cluster.get("versions") or ()) == 1 else ""
 
@@ -45,14 +60,14 @@ def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
 
 
 def moving(
-    node: Facts,
+    node: InfluxNode,
     api: Facts,
     cluster: Facts,
     hosts: Sequence[str],
     hostvars: Mapping[str, Facts],
     note: Facts,
     options: Facts,
-) -> dict[str, Any]:
+) -> Migration:
     """Return the facts of a migration.
 
     node is the fact influxdb_node, api its endpoint. cluster is the result of influxdb_cluster_info, failed or
@@ -67,7 +82,7 @@ def moving(
         "note": read_note(note),
         "stopped": bool(read_note(note).get("stopping")) and not node["server"] and not node["config_error"],
         "metadata": _selected(server["metadata"], options["databases"]),
-        "release": release_of(cluster),
+        "release": _cluster_version(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
         "ssl": speaks_https(cluster),
         "copies": replication_factor(options["replication"], len(data)),
@@ -79,12 +94,12 @@ def replication_factor(requested: int, data_nodes_count: int) -> int:
     return int(requested) or min(MAX_DEFAULT_REPLICAS, data_nodes_count)
 
 
-def with_metadata(move: Facts, metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
-    """Return the move of a stopped server, with the metadata from its files."""
+def with_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> Migration:
+    """Return the migration of a stopped server, with the metadata from its files."""
     return {**move, "error": None, "metadata": _selected(metadata, patterns)}
 
 
-def added(move: Facts, metadata: Facts, patterns: Sequence[str]) -> list[str]:
+def added(move: Migration, metadata: Facts, patterns: Sequence[str]) -> list[str]:
     """Return the selected databases, users and continuous queries that the server did not have when the run began."""
 
     def names(found: Facts) -> set[str]:
@@ -97,17 +112,17 @@ def added(move: Facts, metadata: Facts, patterns: Sequence[str]) -> list[str]:
     return sorted(names(_selected(metadata, patterns)) - names(move["metadata"]))
 
 
-def databases(move: Facts) -> list[str]:
-    """Return the names of the databases that move."""
+def databases(move: Migration) -> list[str]:
+    """Return the names of the selected databases."""
     return [str(database["name"]) for database in move["metadata"]["databases"]]
 
 
-def to_note(move: Facts, trial: Facts) -> dict[str, Any]:
+def to_note(move: Migration, dry_run: Facts) -> dict[str, Any]:
     """Return the state file's content, with the databases that this migration creates.
 
-    trial is the result of influxdb_metadata in check mode.
+    dry_run is the result of influxdb_metadata in check mode.
     """
-    new = [name for name in databases(move) if name not in trial["databases"]]
+    new = [name for name in databases(move) if name not in dry_run["databases"]]
     return {**move["note"], "made": sorted({*move["note"].get("made", ()), *new})}
 
 
@@ -142,7 +157,7 @@ def sent(transfer: Facts) -> str:
 
 
 def comparison_failure(result: Facts, accept: Any) -> str:
-    """Return the objection to a result of influxdb_compare, with the remedy for each kind of difference."""
+    """Return why a result of influxdb_compare fails, with the remedy for each kind of difference."""
     remedies = {
         "missing": "check that no client writes to the server alone, and run again to copy the missing values",
         "different": "add values-different to fleet_accept to keep the cluster's values, "

@@ -5,18 +5,12 @@
 - name: Check whether all clients write to both sides
   ansible.builtin.import_tasks: writers.yml
 
-- name: Record the clients that write to the server only
+- name: Record the copy and the clients that write to the server only
   ansible.builtin.set_fact:
-    influxdb_to_enterprise_missing: "{{ __influxdb_to_enterprise_old
-      | dbfleet.upgrade.influxdb_to_enterprise('missing_writers', __influxdb_to_enterprise_new) }}"
-    influxdb_to_enterprise_watched: "{{ __influxdb_to_enterprise_old }}"
+    influxdb_to_enterprise_watched: "{{ __influxdb_to_enterprise_server_writers }}"
     fleet_phase_detail: "{{ __influxdb_to_enterprise_sent | dbfleet.upgrade.influxdb_to_enterprise('sent') }}"
-
-- name: Wait for the operator to enable dual writes
-  ansible.builtin.set_fact:
-    fleet_waiting: >-
-      Have these clients write to the cluster too, and keep writing to the server: {{ influxdb_to_enterprise_missing | join(', ') }}
-  when: influxdb_to_enterprise_missing | length > 0
+    fleet_waiting: "{{ 'Have these clients write to the cluster too, and keep writing to the server: ' ~ influxdb_to_enterprise_missing | join(', ')
+      if influxdb_to_enterprise_missing else '' }}"
 
 - name: Copy the writes from before dual writing began
   when: influxdb_to_enterprise_missing | length == 0

@@ -9,7 +9,7 @@
 - name: Check that the data can be copied
   ansible.builtin.import_tasks: transfer.yml
   vars:
-    influxdb_to_enterprise_is_trial: true
+    influxdb_to_enterprise_dry_run: true
 
 - name: Record the size of the migration
   ansible.builtin.set_fact:

@@ -11,7 +11,7 @@
 
 - name: Read the migration state
   ansible.builtin.slurp:
-    src: "{{ influxdb_to_enterprise_note }}"
+    src: "{{ influxdb_to_enterprise_state_file }}"
   register: __influxdb_to_enterprise_state
   failed_when: false
 
@@ -31,21 +31,16 @@
       databases: "{{ influxdb_to_enterprise_patterns }}"
       replication: "{{ influxdb_to_enterprise_replication }}"
 
-- name: Resume a run that was interrupted after it stopped the server
+- name: Read the metadata of a server that an interrupted run has stopped
+  dbfleet.upgrade.influxdb_metastore_info:
+    path: "{{ influxdb_to_enterprise_source.meta_dir }}/meta.db"
+  register: __influxdb_to_enterprise_stored
   when: influxdb_to_enterprise_move.stopped and not influxdb_to_enterprise_joins
-  block:
-    - name: Read the server's metadata from its files
-      dbfleet.upgrade.influxdb_metastore_info:
-        path: "{{ influxdb_to_enterprise_source.meta_dir }}/meta.db"
-      register: __influxdb_to_enterprise_stored
-
-    - name: Select the databases to migrate
-      ansible.builtin.set_fact:
-        influxdb_to_enterprise_move: "{{ influxdb_to_enterprise_move
-          | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', __influxdb_to_enterprise_stored.metadata, influxdb_to_enterprise_patterns) }}"
 
 - name: Describe the migration for the planner
   ansible.builtin.set_fact:
+    influxdb_to_enterprise_move: "{{ influxdb_to_enterprise_move if __influxdb_to_enterprise_stored is skipped else influxdb_to_enterprise_move
+      | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', __influxdb_to_enterprise_stored.metadata, influxdb_to_enterprise_patterns) }}"
     fleet_phases: "{{ ['finish'] if influxdb_to_enterprise_move.stopped else ['copy', 'compare', 'finish'] }}"
     fleet_node: "{{ fleet_node | combine({'package': none, 'disk_needed': 0, 'target_version': influxdb_to_enterprise_move.release,
       'moved': influxdb_to_enterprise_move.note.moved | default(false)}) }}"

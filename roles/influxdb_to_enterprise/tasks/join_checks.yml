@@ -2,18 +2,6 @@
 - name: Inspect the cluster nodes
   ansible.builtin.import_tasks: join_peers.yml
 
-- name: Check the directories, the disk space and the names of the cluster nodes
-  dbfleet.upgrade.influxdb_join_info:
-    state_dir: "{{ fleet_state_dir }}"
-    check: "{{ influxdb_to_enterprise_node.directories | combine(__influxdb_to_enterprise_check) }}"
-  register: __influxdb_to_enterprise_host
-  vars:
-    __influxdb_to_enterprise_check:
-      files: "{{ influxdb_to_enterprise_node.files }}"
-      names: "{{ (__influxdb_to_enterprise_cluster.members + [influxdb_to_enterprise_node]) | map(attribute='address')
-        | map('regex_replace', ':[0-9]+$', '') | map('trim', '[]') | unique | list }}"
-      addresses: "{{ influxdb_to_enterprise_peers.values() | map(attribute='addresses') | flatten | unique }}"
-
 - name: Check the dependencies of the data node package
   dbfleet.upgrade.node_install_info:
     name: "{{ fleet_packages.new.name }}"
@@ -21,15 +9,31 @@
     arch: "{{ fleet_packages.new.arch }}"
     relations: "{{ fleet_packages.new.relations }}"
     files: "{{ fleet_packages.new.files }}"
+    binary: "{{ influxdb_to_enterprise_binary or omit }}"
     replaced: ["{{ influxdb_node.config_path }}"]
   register: __influxdb_to_enterprise_installation
   failed_when: false
+
+- name: Check the directories, the packages, the disk space and the names of the cluster nodes
+  dbfleet.upgrade.influxdb_join_info:
+    state_dir: "{{ fleet_state_dir }}"
+    check: "{{ influxdb_to_enterprise_node.directories | combine(__influxdb_to_enterprise_check) }}"
+  register: __influxdb_to_enterprise_host
+  vars:
+    __influxdb_to_enterprise_check:
+      files: "{{ influxdb_to_enterprise_node.files }}"
+      binary: "{{ influxdb_to_enterprise_binary }}"
+      packages: "{{ [] if fleet_node.binary else influxdb_to_enterprise_replaced | map(attribute='name') | list }}"
+      names: "{{ (__influxdb_to_enterprise_cluster.members + [influxdb_to_enterprise_node]) | map(attribute='address')
+        | map('regex_replace', ':[0-9]+$', '') | map('trim', '[]') | unique | list }}"
+      addresses: "{{ influxdb_to_enterprise_peers.values() | map(attribute='addresses') | flatten | unique }}"
 
 - name: Check that the OSS package is available for a rollback
   dbfleet.upgrade.node_package:
     name: "{{ influxdb_node.package.name }}"
     version: "{{ influxdb_node.version }}"
     dest: "{{ fleet_state_dir }}/stage"
+    binary: "{{ fleet_node.binary or omit }}"
     sources: [cache, installed]
   check_mode: true
   changed_when: false
@@ -53,7 +57,7 @@
 - name: Check that the cluster accepts changes
   ansible.builtin.import_tasks: join_member.yml
   vars:
-    influxdb_to_enterprise_is_trial: true
+    influxdb_to_enterprise_dry_run: true
     influxdb_to_enterprise_member: {state: present, force: true}
 
 - name: Check that writes have stopped
@@ -61,7 +65,7 @@
 
 - name: Record the findings of the join
   ansible.builtin.set_fact:
-    influxdb_to_enterprise_watched: "{{ __influxdb_to_enterprise_old }}"
+    influxdb_to_enterprise_watched: "{{ __influxdb_to_enterprise_server_writers }}"
     fleet_config:
       diff: "{{ influxdb_to_enterprise_node.diff }}"
     fleet_findings: "{{ fleet_findings
@@ -72,4 +76,4 @@
       + __influxdb_to_enterprise_cluster | dbfleet.upgrade.influxdb_to_enterprise('cluster_findings',
         influxdb_to_enterprise_node, __influxdb_to_enterprise_data_node, __influxdb_to_enterprise_membership)
       + influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('data_findings', influxdb_node.server.metadata,
-        influxdb_to_enterprise_replication, __influxdb_to_enterprise_old | dbfleet.upgrade.influxdb_to_enterprise('writers')) }}"
+        influxdb_to_enterprise_replication, __influxdb_to_enterprise_server_writers | dbfleet.upgrade.influxdb_to_enterprise('writers')) }}"

@@ -8,8 +8,8 @@
 
 - name: Require that every user was created
   ansible.builtin.fail:
-    msg: "Users created since preflight were not copied: {{ __influxdb_to_enterprise_made.without_password | join(', ') }}. What to do: run again."
-  when: __influxdb_to_enterprise_made.without_password | length > 0 and 'password-missing' not in influxdb_to_enterprise_accepted
+    msg: "Users created since preflight were not copied: {{ __influxdb_to_enterprise_metadata.without_password | join(', ') }}. What to do: run again."
+  when: __influxdb_to_enterprise_metadata.without_password | length > 0 and 'password-missing' not in influxdb_to_enterprise_accepted
 
 - name: Copy the data
   ansible.builtin.import_tasks: transfer.yml

@@ -22,7 +22,7 @@
     - name: Compare its replicas with those of the other nodes
       ansible.builtin.import_tasks: join_member.yml
       vars:
-        influxdb_to_enterprise_is_trial: true
+        influxdb_to_enterprise_dry_run: true
         influxdb_to_enterprise_member:
           state: absent
           force: "{{ 'verification-partial' in __influxdb_to_enterprise_waived }}"

@@ -17,10 +17,10 @@
     state: "{{ influxdb_to_enterprise_member.state }}"
     force: "{{ influxdb_to_enterprise_member.force }}"
     accept: "{{ influxdb_to_enterprise_member.accept | default([]) }}"
-  check_mode: "{{ influxdb_to_enterprise_is_trial or ansible_check_mode }}"
+  check_mode: "{{ influxdb_to_enterprise_dry_run or ansible_check_mode }}"
   register: __influxdb_to_enterprise_membership
-  changed_when: __influxdb_to_enterprise_membership is changed and not influxdb_to_enterprise_is_trial
-  failed_when: __influxdb_to_enterprise_membership.msg is defined and not influxdb_to_enterprise_is_trial
+  changed_when: __influxdb_to_enterprise_membership is changed and not influxdb_to_enterprise_dry_run
+  failed_when: __influxdb_to_enterprise_membership.msg is defined and not influxdb_to_enterprise_dry_run
   delegate_to: "{{ influxdb_to_enterprise_delegate }}"
   become: false
   vars:

@@ -7,9 +7,9 @@
     dest: "{{ fleet_state_dir }}/stage"
     src: "{{ item.path | default(omit) }}"
     sha256: "{{ item.sha256 | default(omit) }}"
+    binary: "{{ item.binary | default(omit, true) }}"
     sources: [cache, installed]
-  loop: "{{ [fleet_packages.new, fleet_packages.old | combine({'name': influxdb_node.package.name, 'version': influxdb_node.version})]
-    + __influxdb_to_enterprise_installation.displaced | rejectattr('name', 'eq', influxdb_node.package.name) | list }}"
+  loop: "{{ [fleet_packages.new | combine({'binary': influxdb_to_enterprise_binary})] + influxdb_to_enterprise_replaced }}"
   loop_control:
     label: "{{ item.name }}"
   register: __influxdb_to_enterprise_staged
@@ -25,5 +25,5 @@
   ansible.builtin.set_fact:
     influxdb_to_enterprise_plan: "{{ influxdb_node | dbfleet.upgrade.influxdb_to_enterprise('join_plan', influxdb_to_enterprise_node,
       influxdb_to_enterprise_move, __influxdb_to_enterprise_staged.results, influxdb_ready_timeout | default(600) | int)
-      | combine({'id': fleet_plan_node.backup_id, 'config_src': influxdb_to_enterprise_staged_config}) }}"
+      | combine({'id': fleet_plan_node.backup_id, 'config_src': influxdb_to_enterprise_staged_config, 'binary': influxdb_to_enterprise_binary}) }}"
     fleet_staged_detail: "{{ __influxdb_to_enterprise_staged.results | map(attribute='path') | map('basename') | join(', ') }}"

@@ -7,19 +7,19 @@
     - name: List the metadata that the cluster lacks
       ansible.builtin.include_tasks: metadata.yml
       vars:
-        influxdb_to_enterprise_is_trial: true
+        influxdb_to_enterprise_dry_run: true
       when: influxdb_to_enterprise_move.data_nodes | length > 0
 
     - name: Check whether the cluster accepts the password hashes
       ansible.builtin.include_tasks: users.yml
       vars:
-        influxdb_to_enterprise_is_trial: true
-      when: __influxdb_to_enterprise_made.without_password | default([]) | length > 0
+        influxdb_to_enterprise_dry_run: true
+      when: __influxdb_to_enterprise_metadata.without_password | default([]) | length > 0
 
     - name: Record the findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('against_the_move', __influxdb_to_enterprise_cluster,
-          __influxdb_to_enterprise_made | default({}), __influxdb_to_enterprise_users | default({}),
+          __influxdb_to_enterprise_metadata | default({}), __influxdb_to_enterprise_users | default({}),
           [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else []) }}"
 
     - name: Check whether the server can become a data node

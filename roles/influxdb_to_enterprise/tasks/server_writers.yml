@@ -5,7 +5,7 @@
     seconds: "{{ influxdb_to_enterprise_watch_seconds }}"
   module_defaults:
     group/dbfleet.upgrade.influxdb: "{{ influxdb_to_enterprise_server_connection }}"
-  register: __influxdb_to_enterprise_old
+  register: __influxdb_to_enterprise_server_writers
   delegate_to: "{{ influxdb_api_delegate | default('localhost') }}"
   become: false
   vars:

@@ -2,11 +2,11 @@
 - name: Determine which databases this migration creates
   ansible.builtin.set_fact:
     influxdb_to_enterprise_move: "{{ influxdb_to_enterprise_move
-      | combine({'note': influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('to_note', __influxdb_to_enterprise_made)}) }}"
+      | combine({'note': influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('to_note', __influxdb_to_enterprise_metadata)}) }}"
 
 - name: Save the migration state
   dbfleet.upgrade.node_note:
-    path: "{{ influxdb_to_enterprise_note }}"
+    path: "{{ influxdb_to_enterprise_state_file }}"
     content: "{{ influxdb_to_enterprise_move.note | to_json }}"
 
 - name: Prepare the cluster

@@ -8,11 +8,11 @@
     - name: Require that no client writes to the server
       ansible.builtin.fail:
         msg: >-
-          The server was not stopped, as clients write to it: {{ __influxdb_to_enterprise_writers | join(', ') }}.
-          Expected: all clients write to the cluster alone. What to do: take these off the server, and run again.
+          The server was not stopped, because clients write to it: {{ __influxdb_to_enterprise_writers | join(', ') }}.
+          What to do: switch them to the cluster and run again.
       when: __influxdb_to_enterprise_writers | length > 0
       vars:
-        __influxdb_to_enterprise_writers: "{{ __influxdb_to_enterprise_old
+        __influxdb_to_enterprise_writers: "{{ __influxdb_to_enterprise_server_writers
           | dbfleet.upgrade.influxdb_to_enterprise('writers', influxdb_to_enterprise_watched | default({})) }}"
 
     - name: Require a complete comparison before the source is stopped
@@ -24,7 +24,7 @@
   block:
     - name: Record that the server is being stopped
       dbfleet.upgrade.node_note:
-        path: "{{ influxdb_to_enterprise_note }}"
+        path: "{{ influxdb_to_enterprise_state_file }}"
         content: "{{ influxdb_to_enterprise_move.note | combine({'stopping': true}) | to_json }}"
 
     - name: Stop the server
@@ -63,7 +63,7 @@
 
     - name: Record that the server is in use
       dbfleet.upgrade.node_note:
-        path: "{{ influxdb_to_enterprise_note }}"
+        path: "{{ influxdb_to_enterprise_state_file }}"
         content: "{{ influxdb_to_enterprise_move.note | combine({'stopping': false}) | to_json }}"
 
     - name: Report the failed verification
@@ -77,7 +77,7 @@
 
 - name: Record that the migration is complete
   dbfleet.upgrade.node_note:
-    path: "{{ influxdb_to_enterprise_note }}"
+    path: "{{ influxdb_to_enterprise_state_file }}"
     content: "{{ influxdb_to_enterprise_move.note | combine({'moved': true, 'stopping': false}) | to_json }}"
 
 - name: Report the stopped server

@@ -17,5 +17,5 @@
     wal_dir: "{{ influxdb_to_enterprise_source.wal_dir }}"
     state_dir: "{{ fleet_state_dir }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
-  check_mode: "{{ influxdb_to_enterprise_is_trial or ansible_check_mode }}"
+  check_mode: "{{ influxdb_to_enterprise_dry_run or ansible_check_mode }}"
   register: __influxdb_to_enterprise_sent

@@ -10,7 +10,7 @@
     - name: Require that writes have stopped
       ansible.builtin.fail:
         msg: "Clients have written to the server since preflight, so it was not stopped. What to do: stop them and run again."
-      when: __influxdb_to_enterprise_old | dbfleet.upgrade.influxdb_to_enterprise('writers', influxdb_to_enterprise_watched) | length > 0
+      when: __influxdb_to_enterprise_server_writers | dbfleet.upgrade.influxdb_to_enterprise('writers', influxdb_to_enterprise_watched) | length > 0
 
 - name: Enable the rollback
   ansible.builtin.set_fact:

@@ -8,9 +8,10 @@
     seconds: "{{ influxdb_to_enterprise_watch }}"
   module_defaults:
     group/dbfleet.upgrade.influxdb: "{{ influxdb_to_enterprise_connection }}"
-  register: __influxdb_to_enterprise_new
-  failed_when: __influxdb_to_enterprise_new.msg is defined
-  until: __influxdb_to_enterprise_old | dbfleet.upgrade.influxdb_to_enterprise('missing_writers', __influxdb_to_enterprise_new) | length == 0
+  register: __influxdb_to_enterprise_cluster_writers
+  failed_when: __influxdb_to_enterprise_cluster_writers.msg is defined
+  until: __influxdb_to_enterprise_server_writers
+    | dbfleet.upgrade.influxdb_to_enterprise('missing_writers', __influxdb_to_enterprise_cluster_writers) | length == 0
   retries: "{{ influxdb_to_enterprise_wait | int // influxdb_to_enterprise_watch | int }}"
   delay: 0
   delegate_to: "{{ influxdb_to_enterprise_delegate }}"

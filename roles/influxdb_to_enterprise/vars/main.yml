@@ -1,15 +1,17 @@
 ---
 # Records the databases that the migration created, and whether it is complete.
-influxdb_to_enterprise_note: "{{ fleet_state_dir }}/influxdb_to_enterprise.json"
+influxdb_to_enterprise_state_file: "{{ fleet_state_dir }}/influxdb_to_enterprise.json"
 
 # Default parameters of the private task files.
-influxdb_to_enterprise_is_trial: false
+influxdb_to_enterprise_dry_run: false
 influxdb_to_enterprise_with_queries: false
 influxdb_to_enterprise_with_limits: false
 influxdb_to_enterprise_watch_seconds: "{{ influxdb_to_enterprise_watch }}"
 
 influxdb_to_enterprise_patterns: "{{ influxdb_to_enterprise_databases | dbfleet.upgrade.fleet('as_list') }}"
 influxdb_to_enterprise_accepted: "{{ fleet_accept | dbfleet.upgrade.fleet('as_list') }}"
+influxdb_to_enterprise_missing: "{{ __influxdb_to_enterprise_server_writers
+  | dbfleet.upgrade.influxdb_to_enterprise('missing_writers', __influxdb_to_enterprise_cluster_writers) }}"
 
 # The directories that the transfer and the comparison read.
 influxdb_to_enterprise_source: "{{ influxdb_to_enterprise_join.source if influxdb_to_enterprise_join else influxdb_node.settings }}"
@@ -51,6 +53,11 @@ influxdb_to_enterprise_endpoints: "{{ __influxdb_to_enterprise_cluster | dbfleet
   influxdb_to_enterprise_hosts, hostvars, inventory_hostname, influxdb_to_enterprise_node) }}"
 influxdb_to_enterprise_saved_move: "{{ influxdb_to_enterprise_move
   | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', influxdb_to_enterprise_join.metadata, influxdb_to_enterprise_patterns) }}"
+influxdb_to_enterprise_binary: "{{ (fleet_node.binary or influxdb_program | default('/usr/bin/influxd'))
+  if fleet_packages.new.manager == 'archive' else '' }}"
+influxdb_to_enterprise_replaced: "{{ [fleet_packages.old
+  | combine({'name': influxdb_node.package.name, 'version': influxdb_node.version, 'binary': fleet_node.binary})]
+  + __influxdb_to_enterprise_installation.displaced | default([]) | rejectattr('name', 'eq', influxdb_node.package.name) | list }}"
 influxdb_to_enterprise_staged_config: "{{ fleet_state_dir }}/stage/influxdb-data.conf"
 influxdb_to_enterprise_config_options:
   version: "{{ influxdb_to_enterprise_move.release }}"

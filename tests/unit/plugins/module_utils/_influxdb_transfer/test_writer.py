@@ -26,7 +26,7 @@ LINES = b"".join(b"cpu,host=a load=%di %d\n" % (number, number) for number in ra
 
 
 class Clock(object):
-    """Time that passes by sleeping alone."""
+    """A clock that only sleep() advances."""
 
     def __init__(self):
         self.now = 0.0
@@ -102,28 +102,28 @@ def test_every_value_arrives_as_it_is(server):
     assert path == "/write?db=odd+name-db&rp=one+week&precision=ns&consistency=all" and login == "Basic YWRtaW46b2YgdGhlIHRhcmdldA=="
 
 
-def test_a_busy_server_gets_time_and_the_same_lines_again(server):
+def test_a_busy_server_is_retried_with_backoff(server):
     server.troubles = [(503, {"error": "timeout"}), (429, None), (500, {"error": "write failed"}), (404, {"error": "database not found"})]
     clock = Clock()
     assert write(LINES, [address(server)], clock)["stored_values"] == 1000
     assert server.writes == [LINES] * 5 and clock.slept == [0.5, 1.0, 2.0, 4.0]
 
 
-def test_a_node_that_is_down_is_passed_over(server, closed):
+def test_a_node_that_is_down_is_skipped(server, closed):
     down = dict(address(server), port=closed)
     clock = Clock()
     assert write(LINES, [down, address(server)], clock)["stored_values"] == 1000 and clock.slept == []
 
 
-def test_the_next_node_is_not_hurried_when_one_is_busy(server):
-    """They write for each other."""
+def test_a_busy_node_also_delays_the_retry_on_the_next(server):
+    """Data nodes forward writes to each other."""
     server.troubles = [(500, {"error": "timeout"})] * 2
     clock = Clock()
     assert write(LINES, [address(server)] * 2, clock)["stored_values"] == 1000 and clock.slept == [0.5, 1.0]
 
 
 def test_while_a_data_node_is_down_the_others_are_enough(server):
-    """The one that was asked has stored the lines then, and keeps them for the one that is down."""
+    """The receiving node stores the lines and queues them for hinted handoff."""
     clock = Clock()
     writer = Writer([address(server)], 1, 60, clock, clock.sleep)
     writer.begin(PLACE, None)
@@ -149,8 +149,8 @@ WAL = "write /var/lib/influxdb/wal/metrics/autogen/1/_00001.wal: "
         "write failed: opening shard previously failed with: [shard 2] " + WAL + "no space left on device",
     ],
 )
-def test_a_disk_that_takes_nothing_is_a_failure_at_once(server, answer):
-    """It does not pass by itself."""
+def test_a_full_disk_fails_immediately(server, answer):
+    """The error is permanent."""
     server.troubles = [(500, {"error": answer})]
     clock = Clock()
     with pytest.raises(FleetError) as caught:
@@ -163,7 +163,7 @@ def test_a_disk_that_takes_nothing_is_a_failure_at_once(server, answer):
     "answer",
     ["engine: cache-max-memory-size exceeded: (1073741999/1073741824)", "engine is closed", "timeout", "write failed: shard is disabled"],
 )
-def test_what_passes_by_itself_is_waited_for(server, answer):
+def test_transient_errors_are_retried(server, answer):
     server.troubles = [(500, {"error": answer})]
     clock = Clock()
     assert write(LINES, [address(server)], clock)["stored_values"] == 1000 and clock.slept == [0.5]
@@ -174,8 +174,8 @@ RELAYED = "write failed: error code 1: create shard 7: write /var/lib/influxdb/d
 
 @pytest.mark.parametrize("answer", [RELAYED, "partial write"])
 @pytest.mark.parametrize("statistics", ["coordinator", "cluster"])
-def test_the_full_disk_of_another_data_node_is_told_of_that_one(server, other, answer, statistics):
-    """Where the others store a copy, nobody says why one does not."""
+def test_the_full_disk_of_another_data_node_names_that_node(server, other, answer, statistics):
+    """If the other replicas succeed, the response does not give the cause."""
     other.statistics = statistics
     other.failures = lambda: 3 + len(server.writes)
     server.troubles = other.troubles = [(500, {"error": answer})] * 2
@@ -185,7 +185,7 @@ def test_the_full_disk_of_another_data_node_is_told_of_that_one(server, other, a
     assert str(caught.value).startswith("{0} cannot store writes".format(url(other)))
 
 
-def test_a_target_that_takes_nothing_is_a_failure_in_the_end(server, closed):
+def test_persistent_errors_fail_after_the_timeout(server, closed):
     clock = Clock()
     with pytest.raises(FleetError) as caught:
         write(LINES, [dict(address(server), port=closed)], clock, patience=60)
@@ -202,7 +202,7 @@ def test_wrong_credentials_are_not_tried_again(server, code):
 
 @pytest.mark.parametrize("status", [400, 500])
 def test_values_of_another_type_are_named_and_all_others_written(server, status):
-    """A data node says it with status 500, which is no reason to try again."""
+    """A data node reports it with status 500, which must not cause a retry."""
     server.status, server.types = status, {b"load": b"i"}
     wrong = b"".join(b"disk,host=b load=0.5 %d\ndisk,host=c idle=t %d\n" % (number, number) for number in range(300))
     found = write(LINES + wrong, [address(server)])
@@ -217,8 +217,8 @@ def test_a_type_conflict_without_its_reason_is_not_taken_for_a_full_disk(server)
     assert "field type conflict" in write(b"a v=0.5 1\n", [address(server)])["refused"][0][0]
 
 
-def test_what_a_refusal_hides_is_written_all_the_same(server):
-    """The server answers as soon as one shard refuses its part. What became of the others is not known."""
+def test_values_dropped_with_a_rejected_one_are_resent(server):
+    """The server responds when the first shard rejects its part, so the other results are unknown."""
     hidden = {"error": "partial write: max-values-per-tag limit exceeded dropped=1"}
     server.troubles = [(400, hidden)]
     assert write(LINES, [address(server)])["stored_values"] == 1000 and len(server.points) == 1000
@@ -256,7 +256,7 @@ def test_too_large_requests_are_made_smaller(server):
     assert write(LINES, [address(server)])["stored_values"] == 1000 and len(server.writes) == 4
 
 
-def test_several_requests_are_under_way_at_a_time_and_settle_waits_for_all(server, monkeypatch):
+def test_several_requests_run_concurrently_and_settle_waits_for_all(server, monkeypatch):
     monkeypatch.setattr(writing, "BATCH_VALUES", 1)
     clock = Clock()
     writer = Writer([address(server)], 3, 60, clock, clock.sleep)
@@ -272,7 +272,7 @@ def test_several_requests_are_under_way_at_a_time_and_settle_waits_for_all(serve
 
 
 @pytest.mark.parametrize("text,said", [("{}", "cannot be understood"), ('{"error":"database is closed"}', "database is closed")])
-def test_an_answer_that_is_none_is_a_failure(server, text, said):
+def test_an_invalid_response_fails(server, text, said):
     import json
 
     server.shown = lambda _statement: json.loads(text)

@@ -40,6 +40,7 @@ OPTIONS = {
 CONFIG = join_config.config_facts(FILE, NODE, OPTIONS)
 HOST = {
     "obstacles": [],
+    "package_obstacle": "",
     "missing_files": [],
     "needed_bytes": 2000,
     "disks": [],
@@ -93,6 +94,7 @@ def test_unusable_settings(options, environment, error):
         ({}, "checked", ["name-unresolved"]),
         ({"unresolved": ["meta1"]}, PEER, ["name-unresolved"]),
         ({"foreign_addresses": ["10.0.0.1"]}, PEER, ["name-mismatch"]),
+        ({"package_obstacle": "needed by backup"}, PEER, ["join-package"]),
         ({"needed_bytes": 9000}, PEER, ["join-disk-space"]),
         ({"disks": [{"path": "/d", "free": 1, "needed": 2}]}, PEER, ["join-disk-space"]),
         ({"obstacles": ["a mount"], "missing_files": ["/l"]}, PEER, ["join-directories", "join-config"]),
