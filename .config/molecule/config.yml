@@ -1,6 +1,6 @@
 ---
-# What all scenarios share: nodes of the lab, reached over SSH by the inventory that the lab writes.
-# A scenario says in LAB_UP with which options "lab up" starts its fleet, or its fleets, with "and" between.
+# Settings for all scenarios: lab nodes, reached over SSH through the lab's inventory.
+# A scenario sets LAB_UP to the options of "lab up". Several fleets are separated by "and".
 prerun: false
 driver:
   name: default
@@ -13,8 +13,10 @@ ansible:
   cfg:
     defaults:
       pipelining: true
+      # Polling every millisecond, the default, takes CPU from the nodes.
+      internal_poll_interval: 0.004
     ssh_connection:
-      # For testinfra alone, which does not read ansible_ssh_args from the inventory. It must not keep connections for long:
+      # Only for testinfra, which does not read ansible_ssh_args from the inventory. It must not keep connections for long:
       # a later fleet may get the same addresses.
       ssh_args: -o ControlMaster=auto -o ControlPersist=2s -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR
 verifier:
@@ -22,7 +24,7 @@ verifier:
   options:
     hosts: ansible://influxdb
 scenario:
-  # No "destroy" first: "create" starts a fleet in place of one that was left.
+  # No "destroy" first: "create" replaces a leftover fleet.
   test_sequence:
     - create
     - prepare

@@ -7,6 +7,7 @@ Ansible discards it after each run, and with few nodes a fifth of a run goes to 
 
 from __future__ import annotations
 
+import gc
 import os
 from pathlib import Path
 from typing import Any
@@ -18,7 +19,7 @@ DOCUMENTATION = """
 name: packed_once
 type: aggregate
 short_description: Share packed modules between runs
-description: Leads the folder where a run keeps the modules that it has packed to E(DBFLEET_PACKED).
+description: Links the AnsiballZ cache directory to E(DBFLEET_PACKED).
 """
 
 
@@ -33,3 +34,5 @@ class CallbackModule(CallbackBase):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(os.environ["DBFLEET_PACKED"])
+        # Most workers then exit before their first garbage collection, which would copy the pages shared with the parent.
+        gc.set_threshold(50_000)
