@@ -117,7 +117,7 @@ def status(tmp_path, pid, real, effective, state="S"):
 
 
 def test_the_processes_of_a_user(host, tmp_path):
-    uid = os.stat("/").st_uid
+    uid = 0
     for pid, ids in ((5, (uid, 77)), (6, (77, uid)), (7, (77, 77))):
         status(tmp_path, pid, *ids)
     status(tmp_path, 8, uid, uid, "Z")
