@@ -20,6 +20,9 @@ description:
     merged and missing files restored; C(default.ini) and C(default.d) are replaced. Take the node out of service first.
   - A load balancer keeps its C(haproxy.cfg) if the new HAProxy accepts it. The file that CAST generates is saved next to it.
   - After a failure or interruption, call the module with the same O(id) to resume. It waits for a call that is still running.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
 options:
   kind:
     description: V(db) for a database node, V(lb) for a load balancer node. A node that is both is refused.
@@ -59,13 +62,6 @@ attributes:
   check_mode:
     support: full
     description: Runs the checks, and predicts C(changed) and RV(steps).
-  diff_mode:
-    support: none
-    description: The old and the new configuration are both on the node.
-  platform:
-    support: full
-    platforms: posix
-    description: Runs on the node as root, with Python 2.7 or 3.6 and newer, standard library only.
 seealso:
   - module: dbfleet.upgrade.cloudant_maintenance
   - module: dbfleet.upgrade.cloudant_node_info

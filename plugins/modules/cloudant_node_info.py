@@ -20,10 +20,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.answers
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.host
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   name:
     description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.

@@ -19,6 +19,8 @@ description:
   - Runs on the controller and needs neither dpkg nor rpm.
   - Reads .deb and .rpm files compressed with gzip, bzip2, xz, lzma or zstd, of up to 4 GiB (8 GiB unpacked).
   - Cloudant Local's installer (C(.bin)) is identified by its original file name. Only a checksum can show that it is complete.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
 options:
   package:
     description:
@@ -77,9 +79,6 @@ attributes:
     support: partial
     description:
       - Still writes to O(cache_dir), because the plan needs the package.
-  diff_mode:
-    support: none
-    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_plan
 """

@@ -17,6 +17,8 @@ description:
   - Assigns each node an upgrade path and a wave, decides whether the run may proceed, and prints the plan.
   - Contacts no host. The same input always produces the same plan.
   - A refused plan does not fail the task, so that it can be reported. Invalid input or an unreadable saved plan does.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
 options:
   nodes:
     description:
@@ -101,9 +103,6 @@ attributes:
   check_mode:
     support: full
     description: Writes no file; the plan is the same.
-  diff_mode:
-    support: none
-    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_package
 notes:

@@ -19,6 +19,8 @@ description:
   - A failed upgrade does not fail this task; check RV(ok). The task never reports a change.
   - Masks the values of keys and settings whose names contain password, passwd, passphrase, secret or token.
   - Strips terminal escape sequences and control characters.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
 options:
   dest:
     description:
@@ -72,9 +74,6 @@ attributes:
   check_mode:
     support: full
     description: Shows the summary and writes nothing.
-  diff_mode:
-    support: none
-    description: There is no diff to show.
 seealso:
   - module: dbfleet.upgrade.fleet_plan
 """

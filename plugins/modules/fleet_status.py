@@ -15,6 +15,8 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Prints a table of nodes and writes C(status.json). The playbook C(dbfleet.upgrade.status) uses it.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
 options:
   nodes:
     description: The fact C(fleet_status) of each node.
@@ -36,9 +38,6 @@ attributes:
   check_mode:
     support: full
     description: Prints the table and writes no file.
-  diff_mode:
-    support: none
-    description: There is no diff to show.
 """
 
 EXAMPLES = r"""

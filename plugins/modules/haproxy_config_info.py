@@ -18,10 +18,8 @@ description:
   - Runs C(haproxy -c) with the environment, configuration files, options and working directory of the systemd unit.
   - If a script starts HAProxy, these are taken from the running process, or else from C(/etc/default) and C(/etc/sysconfig).
   - The environment is not returned, because it may hold secrets.
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
 options:
   service:
     description: Name of the service.

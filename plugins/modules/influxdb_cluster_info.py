@@ -26,10 +26,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster.requirements
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   shards:
     description: Whether to read the shards. This makes the leader query every data node.

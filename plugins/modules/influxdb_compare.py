@@ -25,9 +25,6 @@ attributes:
   check_mode:
     support: full
     description: Compares, but saves nothing in O(state_dir).
-  diff_mode:
-    support: none
-    description: Changes neither side.
 options:
   shards:
     description:
@@ -43,6 +40,7 @@ options:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
+  - dbfleet.upgrade.attributes
 notes:
   - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in F(/var/tmp).
   - Not tested on InfluxDB Enterprise.

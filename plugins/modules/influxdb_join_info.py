@@ -15,10 +15,8 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Reads the record of M(dbfleet.upgrade.influxdb_join). With O(check), it also checks directories, packages, disk space and DNS.
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
 options:
   state_dir:
     description: The state directory.

@@ -27,9 +27,6 @@ attributes:
   check_mode:
     support: full
     description: Reports whether any shard has changed since its transfer, and validates the input. Sends nothing.
-  diff_mode:
-    support: none
-    description: No diff is returned.
 options:
   connections:
     description: Number of concurrent write requests. Lower it to reduce the load on the target.
@@ -49,6 +46,7 @@ options:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
+  - dbfleet.upgrade.attributes
 seealso:
   - module: dbfleet.upgrade.influxdb_compare
     description: Compare both sides afterwards.

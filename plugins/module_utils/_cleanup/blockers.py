@@ -52,7 +52,7 @@ def _unverified(state_dir, state, accept):
     unverified = [change["id"] for change in state["unproved"]]
     for name in state["backups"]:
         backup = os.path.join(state_dir, "backup", name)
-        proof = os.path.join(backup, "proved.json")
+        verification = os.path.join(backup, "proved.json")
         if "~" in name or os.path.exists(os.path.join(backup, "accepted.json")):
             continue
         if _is_legacy_rollback(backup):
@@ -60,9 +60,11 @@ def _unverified(state_dir, state, accept):
                 yield "the rollback of {0} is not verified".format(name)
         elif name in unverified:
             yield "the change {0} is not verified".format(name)
-        elif os.path.exists(proof) and objection(read_json(proof), accept):
+        elif os.path.exists(verification) and objection(read_json(verification), accept):
             # Earlier versions of the collection wrote proved.json after a partial comparison too.
-            yield "the change {0} is not fully verified: {1}".format(name, objection(read_json(proof), accept).partition(". What to do")[0])
+            yield "the change {0} is not fully verified: {1}".format(
+                name, objection(read_json(verification), accept).partition(". What to do")[0]
+            )
 
 
 def _is_legacy_rollback(backup):
