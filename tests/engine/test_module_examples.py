@@ -56,7 +56,7 @@ def test_add_data(request, server, data_node, tmp_path):
     node = enterprise.Node(tmp_path / "meta")
     request.addfinalizer(node.stop)
     enterprise.posted(node, "/join", node.meta.http)
-    enterprise.look([node])
+    enterprise.poll([node])
     ports = {"meta_port": node.server.server_port, "rpc_port": data_node.split(":")[1], "http_port": server.port}
     assert run_examples(tmp_path, "add_data", "add_data", meta_host=server.host, data_host=server.host, **ports) == 1
     assert [member["tcpAddr"] for member in node.meta.state["data"]] == [data_node]
