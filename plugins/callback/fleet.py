@@ -147,7 +147,8 @@ class CallbackModule(Default):
         if result._task.action in C._ACTION_DEBUG:
             message = result._result.get("msg", "")
             if isinstance(message, list):
-                message = "\n".join(f"{result._host.name:<16}  {line}" for line in message)
+                prefix = "" if result._task.run_once else f"{result._host.name:<16}  "
+                message = "\n".join(f"{prefix}{line}" for line in message)
             self._display.display(str(message))
 
     def v2_runner_on_skipped(self, result: Any) -> None:

@@ -119,3 +119,10 @@ def test_empty_plays_within_a_run_are_not_shown(tmp_path: Path) -> None:
     said = run(tmp_path, playbook, "-e", "fleet_path=auto fleet_direction=recover", "-e", hosts)
     ours, users = said.split("An empty play of the user")
     assert "no hosts matched" not in ours and "no hosts matched" in users
+
+
+def test_results_of_all_nodes_are_not_attributed_to_the_first_host(tmp_path: Path) -> None:
+    variables = '{"fleet_package": {"repository": "influxdb"}, "ansible_ssh_common_args": "-o ProxyCommand=false"}'
+    said = run(tmp_path, "- import_playbook: dbfleet.upgrade.rehearse", "-e", variables)
+    assert "localhost         influx1" not in said
+    assert said.startswith("influx1")
