@@ -8,4 +8,4 @@ known_issues:
   - InfluxDB 0.7 and 0.8 - single nodes were tested with real servers, and clusters only with a simulator.
   - Cloudant Local - the product is no longer available, so its installer and tools are simulated in the tests.
   - InfluxDB Enterprise - not tested on Enterprise itself, only on the open source InfluxDB Cluster and a simulator.
-  - CouchDB 2.x - no rolling upgrade of a whole cluster has passed a test. See ``docs/cloudant_db.md``.
+  - CouchDB 2.x - only a source build of 2.3.1 was tested, not Apache's packages. See ``docs/cloudant_db.md``.
