@@ -53,6 +53,10 @@ configuration-locked:
   severity: error
   meaning: The last ini file is not writable by root.
   action: Check for a read-only mount or an immutable file.
+configuration-repeated:
+  severity: blocker
+  meaning: An ini file has different values for one key. CouchDB uses the first before 3.3, and the last from then on.
+  action: Keep one line for each key.
 cookie-monster:
   severity: error
   meaning: CouchDB 3.2 and later do not start with the old default cookie.

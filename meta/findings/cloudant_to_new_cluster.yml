@@ -109,3 +109,7 @@ views-differ:
   severity: blocker
   meaning: The comparison found an index that fails or returns other results.
   action: Enable its query server, or fix the design document in the old cluster.
+validation-exempted:
+  severity: warning
+  meaning: An interrupted run left its temporary exemption from a validation function in the new cluster.
+  action: Run the migration again, or call `couchdb_replication` with `state=absent`.

@@ -74,6 +74,34 @@ options:
     default: localhost
 """
 
+    SERVER = r"""
+options:
+  host:
+    description: Name or address of a node or load balancer, as seen from the host that runs the module.
+    type: str
+    default: localhost
+"""
+
+    NODES = r"""
+options:
+  nodes:
+    description: The address of every member of the cluster.
+    type: list
+    elements: dict
+    required: true
+    suboptions:
+      host:
+        description: Name or address of the node itself, not of a load balancer.
+        type: str
+        required: true
+      port:
+        description: Clustered HTTP port. Defaults to O(port).
+        type: int
+      name:
+        description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
+        type: str
+"""
+
     ON_NODE = r"""
 options:
   host:

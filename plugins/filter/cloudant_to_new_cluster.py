@@ -37,12 +37,12 @@ _value:
 """
 
 FUNCTIONS = {
-    "_cloudant.migration.batch": ("baselines", "scene", "summary", "target_since"),
+    "_cloudant.migration.batch": ("baselines", "target_since"),
     "_cloudant.migration.deprecated": ("differing", "final_comparison", "fingerprint", "note", "same", "without"),
     "_cloudant.migration.disk": ("data_directory", "disk_findings"),
-    "_cloudant.migration.findings": ("preflight",),
     "_cloudant.migration.hosts": ("mates", "new_server", "nodes", "url"),
-    "_cloudant.migration.results": ("assess", "changed", "copied", "lacking", "losses", "refused", "verdict"),
+    "_cloudant.migration.results": ("assess", "changed", "lacking", "losses", "refused", "verdict"),
+    "_cloudant.migration.signatures": ("copied", "preflight", "scene", "summary"),
     "_cloudant.migration.state": ("finished", "load", "sequences"),
     "_node.changes": ("read_note",),
     "_node.checks": ("some",),

@@ -19,28 +19,13 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
     description: Changes nothing.
 options:
-  nodes:
-    description: The address of every member of the cluster.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address of the node itself, not of a load balancer.
-        type: str
-        required: true
-      port:
-        description: Port of its clustered HTTP interface; O(port) if not given.
-        type: int
-      name:
-        description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
-        type: str
   members:
     description: The expected Erlang names, such as RV(names) of an earlier call.
     type: list

@@ -21,6 +21,9 @@ options:
     description: The configuration directory.
     type: path
     default: /opt/couchdb/etc
+  version:
+    description: The CouchDB version that reads the files, for RV(files[].first_wins).
+    type: str
 attributes:
   check_mode:
     support: full
@@ -63,6 +66,9 @@ files:
     writable:
       description: Whether the user of the task may write to it.
       type: bool
+    first_wins:
+      description: Whether the first of a repeated key counts, as before CouchDB 3.3. Present if O(version) is given.
+      type: bool
 vm_args:
   description: Text of C(vm.args), with which Erlang is started. Empty where there is none.
   returned: success
@@ -75,17 +81,20 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import ini_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import LAST_KEY_WINS, ini_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def info(etc):
-    # type: (str) -> Dict[str, Any]
+def info(etc, version=None):
+    # type: (str, Optional[str]) -> Dict[str, Any]
     files = [{"path": path, "content": _read(path), "writable": os.access(path, os.W_OK)} for path in ini_files(etc)]
+    if version:
+        files = [dict(one, first_wins=api_version({"version": version}) < LAST_KEY_WINS) for one in files]
     vm_args = os.path.join(etc, "vm.args")
     return {"changed": False, "files": files, "vm_args": _read(vm_args) if os.path.exists(vm_args) else ""}
 
@@ -99,8 +108,9 @@ def _read(path):
 
 def main():
     # type: () -> None
-    module = AnsibleModule(argument_spec={"etc_dir": {"type": "path", "default": "/opt/couchdb/etc"}}, supports_check_mode=True)
-    module.exit_json(**info(module.params["etc_dir"]))
+    arguments = {"etc_dir": {"type": "path", "default": "/opt/couchdb/etc"}, "version": {"type": "str"}}
+    module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
+    module.exit_json(**info(module.params["etc_dir"], module.params["version"]))
 
 
 if __name__ == "__main__":

@@ -16,37 +16,30 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Compares C(_security) of each replicated database on one node with that of the other replicas.
-  - If the other replicas agree with each other, their object is written to the node's shards. This also works in maintenance mode.
-  - A node older than CouchDB 3.0 can be compared only while it is in service, and the repair is left to CouchDB.
+  - The node is the first of O(nodes). If it is in maintenance mode and the other replicas agree, their object is written to its shards.
+  - Otherwise the module starts CouchDB's own repair, which needs a majority of the replicas.
+  - A node older than CouchDB 3.0 can be compared only while it is in service.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
     description: Reports the differences without repairing them.
 options:
-  nodes:
-    description: Every member of the cluster. The first is the node to update.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address of the node.
-        type: str
-        required: true
-      port:
-        description: Clustered HTTP port. Defaults to O(port).
-        type: int
-      name:
-        description: Erlang name, for versions before 2.2.
-        type: str
   wait:
     description: Seconds to wait for the replicas to agree.
     type: int
     default: 60
+  disputed:
+    description:
+      - Databases that are never written to, because the node's object may be the newer one.
+      - Pass those that RV(differences) listed before the node left service.
+    type: list
+    elements: str
+    default: []
 """
 
 EXAMPLES = r"""
@@ -68,7 +61,7 @@ updated:
   type: list
   elements: str
 differences:
-  description: The databases whose replicas still disagree, each with C(id) and C(message).
+  description: The databases whose replicas still disagree, each with C(id), C(database) and C(message).
   returned: success
   type: list
   elements: dict
@@ -91,6 +84,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = {
     "nodes": {"type": "list", "elements": "dict", "required": True, "options": dict(ADDRESS, name={"type": "str"})},
     "wait": {"type": "int", "default": 60},
+    "disputed": {"type": "list", "elements": "str", "default": []},
 }
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
@@ -102,7 +96,7 @@ def answer(params, check_mode):
     missing = sorted(set(clients[0].membership()["cluster_nodes"]) - set(names))
     if missing:
         raise FleetError("No address is given for {0}".format(name_list(missing)), remedy="list every member in nodes", reason="members")
-    return SecuritySync(dict(zip(names, clients)), names[0], check_mode).run(params["wait"], time.time, time.sleep)
+    return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(params["wait"], time.time, time.sleep)
 
 
 def main():

@@ -29,6 +29,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.node_local
 attributes:
@@ -36,22 +37,6 @@ attributes:
     support: full
     description: Returns the current state, without waiting or starting a sync.
 options:
-  nodes:
-    description: The address of every member of the cluster.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address of the node itself, not of a load balancer.
-        type: str
-        required: true
-      port:
-        description: Port of its clustered HTTP interface; O(port) if not given.
-        type: int
-      name:
-        description: Erlang name, used if it cannot be detected, as before CouchDB 2.2.
-        type: str
   node:
     description:
       - Erlang name of the node that must catch up. Only this node may be in maintenance mode.

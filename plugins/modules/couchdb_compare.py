@@ -66,14 +66,8 @@ notes:
 EXAMPLES = r"""
 - name: Compare a database with its copy
   dbfleet.upgrade.couchdb_compare:
-    source:
-      host: old.example.com
-      username: admin
-      password: "{{ old_couchdb_password }}"
-    target:
-      host: new.example.com
-      username: admin
-      password: "{{ new_couchdb_password }}"
+    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
+    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
     database: metrics/east
   delegate_to: localhost
   register: couchdb_comparison

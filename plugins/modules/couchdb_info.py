@@ -19,16 +19,13 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.server
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
     description: The module only reads.
 options:
-  host:
-    description: Name or address of a node or load balancer, as seen from the host that runs the module.
-    type: str
-    default: localhost
   details:
     description: Shell patterns of the databases to describe in RV(details). Each database takes about six requests.
     type: list
@@ -38,6 +35,11 @@ options:
     description: Sequences by database name. RV(details) reports whether documents were written after them.
     type: dict
     default: {}
+  migrated:
+    description: Names of the databases to check for RV(exempted).
+    type: list
+    elements: str
+    default: []
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 """
@@ -95,6 +97,11 @@ replications:
   elements: str
   sample:
     - backup to the office
+exempted:
+  description: Those of O(migrated) in which M(dbfleet.upgrade.couchdb_replication) still has an exemption from validation.
+  returned: success
+  type: list
+  elements: str
 max_document_size:
   description: The effective C([couchdb] max_document_size) in bytes.
   returned: success

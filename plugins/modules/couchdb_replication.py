@@ -37,7 +37,8 @@ options:
       - V(completed) waits until O(target) has what O(source) had at the call, and rereads a database with rejected documents from
         the start. While it runs, the target user is exempt from validation functions that come from the source. It also copies
         documents whose ids are too long for the replicator, and resolves the conflict in C(_users/_design/_auth).
-      - V(absent) removes the module's own job and compacts C(_replicator). Data and checkpoints stay.
+      - V(absent) removes the module's own job and any exemption that a killed call left, and compacts C(_replicator).
+        Data and checkpoints stay.
     type: str
     choices:
       - present
@@ -96,14 +97,8 @@ EXAMPLES = r"""
 
 - name: Start a replication and poll it
   dbfleet.upgrade.couchdb_replication:
-    source:
-      host: old.example.com
-      username: admin
-      password: "{{ old_couchdb_password }}"
-    target:
-      host: new.example.com
-      username: admin
-      password: "{{ new_couchdb_password }}"
+    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
+    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
     database: metrics/east
   delegate_to: localhost
   register: couchdb_job

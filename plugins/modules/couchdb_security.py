@@ -42,14 +42,8 @@ notes:
 EXAMPLES = r"""
 - name: Copy the access rights of a database
   dbfleet.upgrade.couchdb_security:
-    source:
-      host: old.example.com
-      username: admin
-      password: "{{ old_couchdb_password }}"
-    target:
-      host: new.example.com
-      username: admin
-      password: "{{ new_couchdb_password }}"
+    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
+    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
     database: accounts
   delegate_to: localhost
 """

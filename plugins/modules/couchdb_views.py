@@ -20,16 +20,13 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.server
   - dbfleet.upgrade.requests
 attributes:
   check_mode:
     support: full
     description: Reports whether any index is out of date.
 options:
-  host:
-    description: Name or address of a node or load balancer, as seen from the host that runs the module.
-    type: str
-    default: localhost
   databases:
     description: Names of the databases.
     type: list

@@ -57,7 +57,8 @@ class Migration:
 
     def query(self, side: str, patterns: list[str]) -> Json:
         since = state.sequences(state.load(self.stored), side)
-        return module("info", may_fail=True, **self.sides[side], details=patterns, since=since)
+        migrated = list(state.load(self.stored)["databases"]) if side == "target" else []
+        return module("info", may_fail=True, **self.sides[side], details=patterns, since=since, migrated=migrated)
 
     def run(self, step: str, patterns: str = "*", accept: str = "") -> Run:
         """Run up to a step: plan, copy, compare or finish."""
@@ -74,6 +75,7 @@ class Migration:
         if scene["moved"] or step == "plan":
             return Run("nothing" if scene["moved"] else "planned", scene, messages)
         self._save(scene["state"])
+        self.call("replication", databases=scene["exempted"], in_use=scene["exempted"], state="absent")
         quiet = step != "copy" or scene["finish"]
         self._copy(scene, quiet)
         if not quiet:

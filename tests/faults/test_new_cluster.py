@@ -146,3 +146,18 @@ def test_who_still_writes_is_found_before_anything_is_compared(move: Move) -> No
     assert f"still writes to the old cluster, to {clients.database}" in run.nodes[OLD]["outcome"]["reason"]
     assert move.run(**OFF).statuses() == {OLD: "waiting"}
     move.is_moved(clients.database)
+
+
+def test_another_batch_removes_the_exemption_of_a_killed_run(move: Move) -> None:
+    move.old.put("accounts", "_design", "guard", body={"validate_doc_update": FORBIDS})
+    move.set(NEW, "replicator", "startup_jitter", "600000")
+    killed = move.start(cloudant_to_new_cluster_databases="accounts")
+    wait_until("the replication is scheduled", move.jobs)
+    killed.kill()
+    assert "dbfleet" in move.new.get("accounts", "_design", "guard")["validate_doc_update"]
+    move.set(NEW, "replicator", "startup_jitter", "1")
+    run = move.run(cloudant_to_new_cluster_databases="empty")
+    assert run.code == 0 and "validation-exempted" in run.text
+    assert move.new.get("accounts", "_all_docs")["rows"] == []
+    assert move.run(cloudant_to_new_cluster_databases="accounts", **FINISH).statuses() == {OLD: "done"}
+    assert move.new.get("accounts", "_design", "guard")["validate_doc_update"] == FORBIDS

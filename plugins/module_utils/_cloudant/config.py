@@ -34,6 +34,9 @@ IN_MAINTENANCE = ("couchdb", FLAG)
 DATA = (("couchdb", "database_dir"), ("couchdb", "view_index_dir"))
 """The data directories, which are preserved even if the defaults change."""
 
+LAST_KEY_WINS = (3, 3)
+"""From this version on, CouchDB uses the last of a file's repeated keys. Earlier ones, on which Cloudant Local builds, use the first."""
+
 SECTION = re.compile(r"^[ \t]*\[(.+)\][ \t\r]*$")
 CONTINUED = re.compile(r"^[ \t]+[^ \t\r=;][^=]*$")
 INLINE_COMMENT = re.compile(r"[ \t];.*$")
@@ -53,23 +56,33 @@ def ini_files(etc, kinds=("default", "local")):
     return [path for pattern in patterns for path in sorted(glob.glob(os.path.join(etc, pattern)))]
 
 
-def parse_ini(text):
-    # type: (str) -> Settings
-    """Return (section, key) -> Setting in the order of the file; of a key that stands twice, the last."""
-    found = collections.OrderedDict()  # type: Settings
+def parse_ini(text, first_wins=False):
+    # type: (str, bool) -> Settings
+    """Return (section, key) -> Setting in file order. Of a repeated key the last counts, or with first_wins the first with a value."""
+    entries = []  # type: List[Tuple[Name, List[str]]]
     for name, first, line in _scan(text):
-        if name is not None:
-            found[name] = ([] if first else found[name]) + [line]
-    return collections.OrderedDict((name, Setting(_value(lines), lines)) for name, lines in found.items())
-
-
-def chain(texts):
-    # type: (Iterable[str]) -> Dict[Name, str]
-    """Return the values of a chain of ini files, of which a later one wins."""
-    found = {}  # type: Dict[Name, str]
-    for text in texts:
-        found.update((name, setting.value) for name, setting in parse_ini(text).items())
+        if name is not None and first:
+            entries.append((name, [line]))
+        elif name is not None:
+            entries[-1][1].append(line)
+    found = collections.OrderedDict()  # type: Settings
+    for name, lines in entries:
+        if not (first_wins and name in found and found[name].value):
+            found[name] = Setting(_value(lines), lines)
     return found
+
+
+def ambiguous(text):
+    # type: (str) -> List[Name]
+    """Return the repeated keys whose value depends on the CouchDB version."""
+    last = parse_ini(text)
+    return [name for name, first in parse_ini(text, True).items() if first.value != last[name].value]
+
+
+def chain(texts, first_wins=False):
+    # type: (Iterable[str], bool) -> Dict[Name, str]
+    """Return the effective values of several ini files. A later file wins."""
+    return {name: one.value for text in texts for name, one in parse_ini(text, first_wins).items()}
 
 
 def setting(name, value):
@@ -80,8 +93,8 @@ def setting(name, value):
 def merged(text, settings):
     # type: (str, Settings) -> str
     """Return text with the settings that it lacks or has otherwise; its order and comments stay."""
-    present = parse_ini(text)
-    wanted = [name for name in settings if name not in present or present[name].value != settings[name].value]
+    present, repeated = parse_ini(text), ambiguous(text)
+    wanted = [name for name in settings if name not in present or name in repeated or present[name].value != settings[name].value]
     lines = []  # type: List[str]
     placed = set()  # type: Set[Name]
     for name, _first, line in _scan(text):
@@ -109,7 +122,7 @@ def carried_over(new, kept, defaults):
 
     defaults holds the old effective settings and the new version's defaults.
     """
-    settings = collections.OrderedDict(item for item in parse_ini(kept).items() if item[0][1] != FLAG)
+    settings = collections.OrderedDict(item for item in parse_ini(kept, True).items() if item[0][1] != FLAG)
     for name in DATA:
         former = defaults[0].get(name)
         if former and former != defaults[1].get(name):

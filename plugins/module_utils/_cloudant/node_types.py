@@ -131,7 +131,7 @@ class DatabaseNode(_Node):
         # type: (bool, Any) -> Dict[Any, str]
         """Return the effective settings. local.ini must exist."""
         self._text(ETC + "/local.ini", kept)
-        return config.chain(read(path) for path in config.ini_files(self._place(ETC, kept), kinds))
+        return config.chain((read(path) for path in config.ini_files(self._place(ETC, kept), kinds)), first_wins=True)
 
     def _identity(self, kept):
         # type: (bool) -> str

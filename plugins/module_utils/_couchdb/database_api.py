@@ -24,6 +24,8 @@ NO_LIMIT = 2**31 - 1
 DBS_INFO_BATCH = 100
 """The default of max_db_number_for_dbs_info_req."""
 REVS_DIFF_BATCH = 1000
+ALL_REPLICAS = 99
+"""A read quorum, which the server caps at the number of replicas."""
 
 # The versions that introduced an endpoint. Cloudant Local 1.1.0 has the API of 2.0.0.
 SCHEDULER = (2, 1)
@@ -130,10 +132,14 @@ class DatabaseApi(Api):
 
     def names(self, database):
         # type: (str) -> List[str]
-        """Return all ids of a small database, or none if it does not exist."""
+        """Return all ids of a small database, or none if it does not exist.
+
+        The listing comes from one replica, which can lag behind a deletion. A lookup by keys reads a quorum.
+        """
         with self._parsing("the request for document ids"):
             found = self.find(url_path(database, "_all_docs"))
-            return [row["id"] for row in found["rows"]] if found else []
+            listed = [row["id"] for row in found["rows"]] if found else []
+        return sorted(self.documents(database, listed)) if listed else []
 
     def designs(self, database):
         # type: (str) -> Dict[str, Dict[str, Any]]

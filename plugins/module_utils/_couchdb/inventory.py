@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair, settings, users
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair, settings, users, validation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, NODE_PROXY, release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
@@ -28,7 +28,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SPEC = {
-    "argument_spec": dict(ARGUMENTS, details={"type": "list", "elements": "str", "default": []}, since={"type": "dict", "default": {}})
+    "argument_spec": dict(
+        ARGUMENTS,
+        details={"type": "list", "elements": "str", "default": []},
+        since={"type": "dict", "default": {}},
+        migrated={"type": "list", "elements": "str", "default": []},
+    )
 }
 PARALLEL = 8
 
@@ -58,6 +63,7 @@ def read(params, connect):
         "databases": {name: info["doc_count"] + info["doc_del_count"] for name, info in infos.items() if details.get(name) != {}},
         "details": {name: one for name, one in details.items() if one},
         "replications": [name for name in client.names(REPLICATOR) if not name.startswith("_design/")],
+        "exempted": [name for name in params.get("migrated", ()) if validation.restore(client, name, purge=False, check_mode=True)],
         "max_document_size": int(size if size.isdigit() else defaults["couchdb/max_document_size"]),
         "settings": configured,
         "hash_formats": users.hash_formats(client, authentication) if authentication in selected else [],

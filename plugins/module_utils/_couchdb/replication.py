@@ -20,7 +20,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import long_ids, pair, users, validation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import SCHEDULER
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import ALL_REPLICAS, SCHEDULER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import sequence_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import create_target
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
@@ -72,8 +72,6 @@ REMEDIES = (
     (("too_large", "too_long"), "raise the size limits of the target"),
 )
 DELETE_ATTEMPTS = 10
-ALL_REPLICAS = 99
-"""A read quorum, which the server caps at the number of replicas."""
 STALLED = 10.0
 """Seconds without progress after which the source is searched for ids that the replicator cannot handle."""
 PAUSES = (0.3, 5.0)

@@ -6,6 +6,9 @@
 
 A node that is down misses changes of _security. CouchDB repairs that in the background, unseen by the sync checkpoints, and only by
 majority, so never with two replicas. Until then the node grants access that was revoked.
+
+_security has neither revisions nor a conditional write, so a write from here could overwrite a client's. It therefore goes only to a
+node in maintenance mode, only after two identical readings, and is always followed by another reading. Peers are never written to.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -15,22 +18,29 @@ __metaclass__ = type
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_PROXY
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 INTERVAL = 0.2
+MIN_ROUNDS = 6
+"""Enough to repair a database, and to repair it again if that overwrote a client's change."""
 
 
 class SecuritySync(object):
-    """Compares one node with its peers. clients maps the Erlang name of every member to its client."""
+    """Compares one node with its peers.
 
-    def __init__(self, clients, node, check_mode):
-        # type: (Dict[str, Any], str, bool) -> None
+    clients maps the Erlang name of every member to its client. In the disputed databases, the node's object may be the newer one.
+    """
+
+    def __init__(self, clients, node, check_mode, disputed=()):
+        # type: (Dict[str, Any], str, bool, Iterable[str]) -> None
         self._clients = clients
         self._node = node
         self._own = clients[node]
         self._check_mode = check_mode
+        self._disputed = set(disputed)
         self._maps = None  # type: Optional[Dict[str, Any]]
+        self._readings = {}  # type: Dict[str, Any]
         self._updated = set()  # type: Set[str]
 
     def run(self, wait, clock, sleep):
@@ -38,47 +48,58 @@ class SecuritySync(object):
         """Recheck differing databases for up to wait seconds, because clients may be changing them."""
         if self._own.api() >= NODE_PROXY:
             self._maps = self._own.shard_maps()
-        pending = self._differing(self._own.all_dbs() if self._maps is None else sorted(self._maps))
-        deadline = clock() + wait
-        while pending:
+        pending = self._differing(self._own.all_dbs() if self._maps is None else sorted(self._maps), True)
+        deadline, rounds, last = clock() + wait, 1, False
+        while pending and not last:
             sleep(INTERVAL)
-            pending = self._differing(pending)
-            if clock() >= deadline:
-                break
+            rounds += 1
+            last = rounds >= MIN_ROUNDS and clock() >= deadline
+            pending = self._differing(pending, not last)
         return {
-            "changed": bool(self._updated) and (bool(pending) or not self._check_mode),
-            "updated": sorted(self._updated.intersection(pending) if self._check_mode else self._updated),
-            "differences": [{"id": "security-changed", "message": u"the replicas of {0} disagree".format(name)} for name in pending],
+            "changed": bool(self._updated),
+            "updated": sorted(self._updated),
+            "differences": [
+                {"id": "security-changed", "database": name, "message": u"the replicas of {0} disagree".format(name)} for name in pending
+            ],
         }
 
-    def _differing(self, databases):
-        # type: (List[str]) -> List[str]
-        return [name for name in databases if self._own.unless_deleted(name, self._reconcile)]
+    def _differing(self, databases, repair):
+        # type: (List[str], bool) -> List[str]
+        return [name for name in databases if self._own.unless_deleted(name, lambda database: self._reconcile(database, repair))]
 
-    def _reconcile(self, database):
-        # type: (str) -> bool
-        """Return whether the replicas differed. A node reads _security from its own shards if it has any."""
-        if self._maps is None:
-            return self._request_repair(database)
-        ranges = [(shard, nodes) for shard, nodes in self._maps[database].values() if self._node in nodes and len(nodes) > 1]
-        peers = {name for _shard, nodes in ranges for name in nodes if name != self._node}
-        own = {shard: self._own.node_local("GET", self._node, [shard, "_security"]) for shard, _nodes in ranges}
-        objects = [self._clients[name].security(database) for name in sorted(peers)]
-        if any(one != objects[0] for one in objects):
-            # A peer can be the outlier: in a mixed cluster, each node gives a new database its own default_security.
-            return any(2 * (objects.count(one) + 1) <= len(objects) + 1 for one in own.values())
-        stale = [shard for shard in own if own[shard] != objects[0]]
-        for shard in stale:
-            self._updated.add(database)
-            if not self._check_mode:
-                self._own.node_local("PUT", self._node, [shard, "_security"], body=objects[0])
+    def _reconcile(self, database, repair):
+        # type: (str, bool) -> bool
+        """Return whether the node lacked a majority for its object.
+
+        A peer can be the outlier: in a mixed cluster, each node gives a new database its own default_security.
+        """
+        own, peers = self._read(database)
+        stale = [shard for shard in own if 2 * (peers.count(own[shard]) + 1) <= len(peers) + 1]
+        if stale and self._readings.pop(database, None) != (own, peers):
+            self._readings[database] = own, peers
+        elif stale and repair:
+            self._repair(database, stale, peers)
         return bool(stale)
 
-    def _request_repair(self, database):
-        # type: (str) -> bool
-        """Before 3.0 the clustered port does not expose shards, so the repair is left to CouchDB."""
-        objects = [client.security(database) for client in self._clients.values()]
-        differs = any(one != objects[0] for one in objects)
-        if differs and not self._check_mode:
+    def _read(self, database):
+        # type: (str) -> Tuple[Dict[str, Any], List[Any]]
+        """Return the node's objects by shard, and those of its peers. A node reads _security from its own shards if it has any."""
+        if self._maps is None:  # before 3.0 the clustered port does not expose shards
+            holders = {name for nodes in self._own.shards(database).values() for name in nodes}
+            own = {database: self._own.security(database)} if self._node in holders else {}
+        else:
+            ranges = [(shard, nodes) for shard, nodes in self._maps[database].values() if self._node in nodes and len(nodes) > 1]
+            own = {shard: self._own.node_local("GET", self._node, [shard, "_security"]) for shard, _nodes in ranges}
+            holders = {name for _shard, nodes in ranges for name in nodes}
+        return own, [self._clients[name].security(database) for name in sorted(holders - {self._node})]
+
+    def _repair(self, database, shards, peers):
+        # type: (str, List[str], List[Any]) -> None
+        """Copy the peers' object where that is safe, and otherwise start CouchDB's repair by majority."""
+        certain = database not in self._disputed and peers.count(peers[0]) == len(peers)
+        if certain and self._maps is not None and self._own.up()["status"] == "maintenance_mode":
+            self._updated.add(database)
+            for shard in () if self._check_mode else shards:
+                self._own.node_local("PUT", self._node, [shard, "_security"], body=peers[0])
+        elif not self._check_mode:
             self._own.sync_shards(database)
-        return differs

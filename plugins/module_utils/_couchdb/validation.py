@@ -18,12 +18,13 @@ import re
 import uuid
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import ALL_REPLICAS, document_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import CLUSTERED_PURGE, sequence_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import BUILT_IN
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:
-    from typing import Any, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,6 +33,10 @@ ACTIVE, REMOVED = "dbf1ee7dbf1ee7a1", "dbf1ee7dbf1ee7de"
 """How the hashes of the temporary revision and of its tombstone begin."""
 LEAD = 1000
 """Generations by which the temporary revision is ahead, so that it wins against updates during the replication."""
+SUSPENDED = "dbfleet_suspended_validation"
+"""Holds a function into which no exemption can be inserted."""
+EXEMPTION = u" /* dbfleet */ if (arguments[2].name === {0}) return; "
+INSERTED = re.compile(r" /\* dbfleet \*/ if \(arguments\[2\]\.name === .*?\) return; ")
 HEADER = re.compile(r"(?:\s|\(|//[^\n]*\n|/\*(?:(?!\*/).)*\*/)*function\b[^(]*\([^)]*\)\s*\{", re.DOTALL)
 
 
@@ -56,33 +61,62 @@ def exempt(source, target, databases, user):
 
 def exempted(design, user):
     # type: (Dict[str, Any], Optional[str]) -> Dict[str, Any]
-    """Return a design document whose validation returns early for one user. A function that is not plain JavaScript is left out."""
+    """Return a design document whose validation returns early for one user. A function that is not plain JavaScript is suspended."""
     design = dict(design)
     code = u"{0}".format(design.pop(FUNCTION, ""))
     header = HEADER.match(code)
     if header:
-        design[FUNCTION] = u"{0} if (arguments[2].name === {1}) return; {2}".format(
-            header.group(0), json.dumps(user or None), code[header.end() :]
-        )
+        design[FUNCTION] = header.group(0) + EXEMPTION.format(json.dumps(user or None)) + code[header.end() :]
+    elif code:
+        design[SUSPENDED] = code
+    return design
+
+
+def _without_exemption(design):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    design = dict(design)
+    if SUSPENDED in design:
+        design.setdefault(FUNCTION, design.pop(SUSPENDED))
+    elif INSERTED.search(u"{0}".format(design.get(FUNCTION))):
+        design[FUNCTION] = INSERTED.sub("", design[FUNCTION])
     return design
 
 
 def restore(target, database, purge, check_mode):
     # type: (Any, str, bool, bool) -> bool
-    """Delete the temporary revisions, and return whether there were any.
+    """Remove every exemption, and return whether there was any.
 
-    purge also removes their tombstones. A database in use must keep them for the clients that replicate from it.
+    purge also removes the tombstones. A database in use must keep them for the clients that replicate from it.
     """
     try:
-        active = {name: body["_rev"] for name, body in target.designs(database).items() if ACTIVE in body["_rev"]}
+        names = [name for name, body in target.designs(database).items() if body.get("language") != "query"]
     except FleetError as error:
         if error.facts["reason"] != "not-found":
             raise
         return False
-    for name, revision in () if check_mode else active.items():
-        generation, parent = sequence_number(revision) + 1, revision.partition("-")[2]
-        child = parent.replace(ACTIVE, REMOVED)
-        target.write(database, [{"_id": name, "_deleted": True, "_revisions": {"start": generation, "ids": [child, parent]}}], False)
-        if purge and target.api() >= CLUSTERED_PURGE:
-            target.request("POST", url_path(database, "_purge"), {name: ["{0}-{1}".format(generation, child)]})
-    return bool(active)
+    exempting = [
+        leaf for name in names for leaf in _leaves(target, database, name) if ACTIVE in leaf["_rev"] or leaf != _without_exemption(leaf)
+    ]
+    for leaf in () if check_mode else exempting:
+        if ACTIVE in leaf["_rev"]:
+            _delete(target, database, leaf, purge)
+        else:  # a client has edited the temporary revision
+            target.write(database, [_without_exemption(leaf)])
+    return bool(exempting)
+
+
+def _leaves(target, database, name):
+    # type: (Any, str, str) -> List[Dict[str, Any]]
+    """Return the live revisions on all replicas. One that loses now would win once the others are deleted."""
+    rows = target.find(document_path(database, name) + "?open_revs=all&r={0}".format(ALL_REPLICAS)) or []
+    return [row["ok"] for row in rows if "ok" in row and not row["ok"].get("_deleted")]
+
+
+def _delete(target, database, leaf, purge):
+    # type: (Any, str, Dict[str, Any], bool) -> None
+    """A replicated database keeps the tombstone, without which a lagging replica could bring the revision back."""
+    generation, parent = sequence_number(leaf["_rev"]) + 1, leaf["_rev"].partition("-")[2]
+    child = parent.replace(ACTIVE, REMOVED)
+    target.write(database, [{"_id": leaf["_id"], "_deleted": True, "_revisions": {"start": generation, "ids": [child, parent]}}], False)
+    if purge and target.api() >= CLUSTERED_PURGE and target.database(database)["cluster"]["n"] == 1:
+        target.request("POST", url_path(database, "_purge"), {leaf["_id"]: ["{0}-{1}".format(generation, child)]})

@@ -45,4 +45,4 @@
       bytes: "{{ __cloudant_db_copies.bytes | int }}"
       files: "{{ __cloudant_db_copies.files | length }}"
       verified: true
-    fleet_phase_detail: "{{ __cloudant_db_copies.files | length }} files copied; members, _security and disk formats recorded"
+    fleet_phase_detail: "files copied: {{ __cloudant_db_copies.files | length }}; members, _security and disk formats recorded"

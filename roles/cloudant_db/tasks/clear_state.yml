@@ -2,10 +2,6 @@
 - name: Query the node
   ansible.builtin.include_tasks: query_node.yml
 
-- name: Record whether the node serves
-  ansible.builtin.set_fact:
-    cloudant_db_serves: "{{ __cloudant_db_server.up.status | default('') == 'ok' }}"
-
 - name: Let the node restart in service
   ansible.builtin.include_tasks: clear_flag.yml
   when: cloudant_db_serves

@@ -1,5 +1,14 @@
 ---
-# The record comes first, so that an interrupted run never leaves an unexplained maintenance flag.
+- name: Query the node
+  ansible.builtin.import_tasks: query_node.yml
+
+- name: Find databases whose replicas already disagree on _security
+  ansible.builtin.include_tasks: find_disputed_security.yml
+  when:
+    - cloudant_db_flavour == 'couchdb' and cloudant_db_node.nodes | length > 1
+    - not cloudant_db_node.resume and __cloudant_db_server.up.status | default('') == 'ok'
+
+# The record precedes every change, so that an interrupted run never leaves an unexplained maintenance flag.
 - name: Write the maintenance record
   dbfleet.upgrade.node_note:
     path: "{{ cloudant_db_note }}"
@@ -12,10 +21,8 @@
       to: "{{ fleet_plan_node.to }}"
       node: "{{ cloudant_db_node.name }}"
       left: "{{ now().timestamp() }}"
+      disputed: "{{ __cloudant_db_disputed }}"
       installer: "{{ cloudant_db_installer | default('') }}"
-
-- name: Query the node
-  ansible.builtin.import_tasks: query_node.yml
 
 - name: Prepare the node and enable maintenance mode
   vars:

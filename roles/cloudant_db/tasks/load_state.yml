@@ -14,12 +14,3 @@
     get_checksum: false
   register: __cloudant_db_begun
   when: cloudant_db_flavour == 'couchdb'
-
-- name: Set the local address of Cloudant Local
-  ansible.builtin.set_fact:
-    cloudant_db_here:
-      # The certificate is issued for the node's name.
-      host: "{{ cloudant_db_endpoint.host if cloudant_db_ssl | bool else '127.0.0.1' }}"
-      port: "{{ cloudant_db_port }}"
-      ssl: "{{ cloudant_db_ssl }}"
-  when: cloudant_db_flavour == 'cloudant'

@@ -19,6 +19,7 @@
   register: __cloudant_db_maintained
   check_mode: "{{ cloudant_db_is_trial }}"
   changed_when: __cloudant_db_maintained is changed and not cloudant_db_is_trial
+  failed_when: __cloudant_db_maintained is failed and not cloudant_db_is_trial  # preflight reports it as a finding
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false
   vars:

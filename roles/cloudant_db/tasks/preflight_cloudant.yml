@@ -17,9 +17,9 @@
 - name: Query the load balancers again
   ansible.builtin.include_tasks: query_balancers.yml
 
-- name: Check the traffic and the installer
+- name: Check weatherreport, the traffic and the installer
   ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + __cloudant_db_traffic + __cloudant_db_unfit }}"
+    fleet_findings: "{{ fleet_findings + (__cloudant_db_weather | dbfleet.upgrade.cloudant_db('of_weather')) + __cloudant_db_traffic + __cloudant_db_unfit }}"
   vars:
     __cloudant_db_traffic: "{{ cloudant_db_counted | dbfleet.upgrade.cloudant_db('of_traffic', __cloudant_db_balancers.results,
       cloudant_db_traffic_is_off | bool) }}"

@@ -11,13 +11,6 @@
   failed_when: false
   when: not fleet_rollback_package
 
-- name: Check the configuration against the new version
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_config | dbfleet.upgrade.cloudant_db('of_start', fleet_target_version))
-      + (__cloudant_db_config.files | dbfleet.upgrade.cloudant_db('behavior_findings', cloudant_db_node.version, fleet_target_version))
-      + (cloudant_db_node.server | dbfleet.upgrade.cloudant_db('engine_findings', __cloudant_db_config.files, cloudant_db_offer, fleet_target_version)) }}"
-  when: cloudant_db_node.server is not none
-
 - name: Find edited package files
   ansible.builtin.command:
     argv: "{{ (fleet_node.package_manager == 'rpm') | ternary(['rpm', '--verify'], ['dpkg', '--verify']) + [cloudant_db_package] }}"
@@ -26,11 +19,18 @@
   changed_when: false
   failed_when: false
 
-- name: Check edited defaults, the rollback package and disk formats
+- name: Check weatherreport, the configuration, the rollback package and disk formats
   ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_verified | dbfleet.upgrade.cloudant_db('of_defaults', cloudant_db_etc_dir))
+    fleet_findings: "{{ fleet_findings + (__cloudant_db_weather | dbfleet.upgrade.cloudant_db('of_weather'))
+      + __cloudant_db_compatibility
+      + (__cloudant_db_verified | dbfleet.upgrade.cloudant_db('of_defaults', cloudant_db_etc_dir))
       + ((fleet_packages.old if fleet_rollback_package else __cloudant_db_back) | dbfleet.upgrade.cloudant_db('of_way_back'))
       + (cloudant_db_node.version | dbfleet.upgrade.cloudant_db('of_new_formats', fleet_target_version)) }}"
+  vars:
+    __cloudant_db_compatibility: "{{ [] if cloudant_db_node.server is none
+      else (__cloudant_db_config | dbfleet.upgrade.cloudant_db('of_start', fleet_target_version))
+      + (__cloudant_db_config.files | dbfleet.upgrade.cloudant_db('behavior_findings', cloudant_db_node.version, fleet_target_version))
+      + (cloudant_db_node.server | dbfleet.upgrade.cloudant_db('engine_findings', __cloudant_db_config.files, cloudant_db_offer, fleet_target_version)) }}"
 
 - name: Check that the package can be installed
   ansible.builtin.import_role:

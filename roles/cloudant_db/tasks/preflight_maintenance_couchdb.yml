@@ -5,19 +5,12 @@
 - name: Read the node's shards
   ansible.builtin.include_tasks: query_shards.yml
 
-- name: Check maintenance mode
+- name: Set maintenance mode in check mode
+  ansible.builtin.include_tasks: maintenance_couchdb.yml
+  vars:
+    cloudant_db_state: enabled
+    cloudant_db_is_trial: true
   when: __cloudant_db_balancers.results | rejectattr('backends', 'defined') | length == 0
-  block:
-    - name: Set maintenance mode in check mode
-      ansible.builtin.include_tasks: maintenance_couchdb.yml
-      vars:
-        cloudant_db_state: enabled
-        cloudant_db_is_trial: true
-
-  rescue:
-    - name: Record the error
-      ansible.builtin.set_fact:
-        __cloudant_db_maintained: "{{ ansible_failed_result }}"
 
 - name: Read recent health checks from the log
   ansible.builtin.command:

@@ -2,7 +2,7 @@
 - name: Query the node
   dbfleet.upgrade.cloudant_node_info:
     host: "{{ cloudant_db_endpoint.host }}"
-    name: "{{ (cloudant_db_names | default([''])) | first | default(omit, true) }}"
+    name: "{{ cloudant_db_names | first | default(omit, true) }}"
     gather: [version, up, name, membership, maintenance, replication, javascript]
     port: "{{ cloudant_db_port }}"
     ssl: "{{ cloudant_db_ssl }}"

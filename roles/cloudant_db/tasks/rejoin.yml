@@ -50,6 +50,7 @@
 - name: Apply the _security changes that the node missed
   dbfleet.upgrade.cloudant_security_sync:
     nodes: "{{ cloudant_db_node.nodes }}"
+    disputed: "{{ __cloudant_db_disputed }}"
     wait: 0
     port: "{{ cloudant_db_port }}"
     ssl: "{{ cloudant_db_ssl }}"

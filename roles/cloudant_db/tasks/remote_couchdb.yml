@@ -16,11 +16,9 @@
   vars:
     cloudant_db_databases: false
 
-- name: Identify the node if it is in maintenance mode
-  ansible.builtin.set_fact:
+- name: Return the node to service if it is in maintenance mode
+  vars:
     cloudant_db_stranded: "{{ __cloudant_db_cluster | dbfleet.upgrade.cloudant_db('stranded', __cloudant_db_server) }}"
-
-- name: Return the node to service
   when: cloudant_db_stranded | length > 0
   block:
     - name: Wait until the node has caught up

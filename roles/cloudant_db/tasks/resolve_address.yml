@@ -6,4 +6,3 @@
       host: "{{ cloudant_db_host or ansible_host | default(inventory_hostname) }}"
       port: "{{ cloudant_db_port }}"
     cloudant_db_hosts: "{{ inventory_hostname | dbfleet.upgrade.fleet('members', hostvars, groups[fleet_group | default('all')]) }}"
-    cloudant_db_names: [""]

@@ -14,7 +14,3 @@
   check_mode: false
   changed_when: false
   failed_when: false
-
-- name: Record the findings of weatherreport
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (__cloudant_db_weather | dbfleet.upgrade.cloudant_db('of_weather')) }}"

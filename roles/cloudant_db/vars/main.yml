@@ -13,6 +13,15 @@ cloudant_db_record: "{{ __cloudant_db_recorded | dbfleet.upgrade.cloudant_db('re
 cloudant_db_is_changed: "{{ __cloudant_db_begun.stat.exists if cloudant_db_flavour == 'couchdb' else fleet_plan_node.one_way }}"
 cloudant_db_is_trial: "{{ ansible_check_mode }}"
 cloudant_db_has_node_proxy: "{{ __cloudant_db_members | dbfleet.upgrade.cloudant_db('tells_all') }}"
+cloudant_db_serves: "{{ __cloudant_db_server.up.status | default('') == 'ok' }}"
+__cloudant_db_disputed: "{{ __cloudant_db_security_before.differences | default([]) | map(attribute='database') | list
+  + cloudant_db_node.resume.disputed | default([]) }}"
+# The server's address as seen from its own host. A certificate is issued for the node's name.
+cloudant_db_here: "{{ __cloudant_db_config.files | dbfleet.upgrade.cloudant_db('listens_at') if cloudant_db_flavour == 'couchdb'
+  else {'host': cloudant_db_endpoint.host if cloudant_db_ssl | bool else '127.0.0.1', 'port': cloudant_db_port, 'ssl': cloudant_db_ssl} }}"
+# The members' Erlang names, for versions whose API does not report them.
+cloudant_db_names: "{{ __cloudant_db_vm_args.results | dbfleet.upgrade.cloudant_db('erlang_names',
+  __cloudant_db_info.files[cloudant_db_note] | dbfleet.upgrade.cloudant_db('read_note')) if __cloudant_db_vm_args is defined else [''] }}"
 # The names that the node may have in a load balancer.
 cloudant_db_servers: "{{ [cloudant_db_server, inventory_hostname, cloudant_db_endpoint.host, cloudant_db_node.name.partition('@')[2]] | select }}"
 # The node's state after a failure without rollback.

@@ -17,4 +17,4 @@
       bytes: "{{ __cloudant_lb_copies.bytes | int }}"
       files: "{{ __cloudant_lb_copies.files | length }}"
       verified: true
-    fleet_phase_detail: "{{ __cloudant_lb_copies.files | length }} files copied"
+    fleet_phase_detail: "files copied: {{ __cloudant_lb_copies.files | length }}"

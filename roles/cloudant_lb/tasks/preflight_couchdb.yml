@@ -13,9 +13,9 @@
 
 - name: Check the packages
   ansible.builtin.set_fact:
-    fleet_findings: "{{ fleet_findings + (cloudant_lb_node | dbfleet.upgrade.cloudant_lb('of_packages', cloudant_lb_offer, __way_back)) }}"
+    fleet_findings: "{{ fleet_findings + (cloudant_lb_node | dbfleet.upgrade.cloudant_lb('of_packages', cloudant_lb_offer, __rollback)) }}"
   vars:
-    __way_back: "{{ fleet_packages.old if fleet_rollback_package else __cloudant_lb_back }}"
+    __rollback: "{{ fleet_packages.old if fleet_rollback_package else __cloudant_lb_back }}"
 
 - name: Check that the package can be installed
   ansible.builtin.import_role:

@@ -6,7 +6,7 @@
   loop:
     - "{{ cloudant_lb_endpoint.url }}"
     - "{{ cloudant_lb_endpoint.virtual_url }}"
-  register: __cloudant_lb_answers
+  register: __cloudant_lb_responses
   check_mode: false
   failed_when: false
   when: item | length > 0
@@ -17,14 +17,14 @@
 
 - name: Record the findings
   ansible.builtin.set_fact:
-    fleet_findings: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('preflight', fleet_target_version, __settings, __seen, __answers,
+    fleet_findings: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('preflight', fleet_target_version, __settings, __seen, __responses,
       __under_way) }}"
   vars:
     __seen: "{{ cloudant_lb_seen | default([]) }}"
-    __under_way: "{{ cloudant_lb_names | default([]) | dbfleet.upgrade.cloudant_lb('going_on', hostvars) }}"
-    __answers:
-      own: "{{ __cloudant_lb_answers.results[0] }}"
-      virtual: "{{ __cloudant_lb_answers.results[1] }}"
+    __under_way: "{{ __seen | map(attribute='name') | list | dbfleet.upgrade.cloudant_lb('going_on', hostvars) }}"
+    __responses:
+      own: "{{ __cloudant_lb_responses.results[0] }}"
+      virtual: "{{ __cloudant_lb_responses.results[1] }}"
     __settings:
       cloudant_lb_url: "{{ cloudant_lb_endpoint.url }}"
       cloudant_lb_stats_url: "{{ cloudant_lb_endpoint.stats_url }}"

@@ -1,9 +1,5 @@
 ---
 # Sets cloudant_lb_seen: this balancer first, then its peers, including those outside the run.
-- name: List the cluster's balancers
-  ansible.builtin.set_fact:
-    cloudant_lb_names: "{{ [inventory_hostname] + (hostvars | dbfleet.upgrade.cloudant_lb('others', inventory_hostname, fleet_cluster | string, groups)) }}"
-
 - name: Read each balancer's statistics
   dbfleet.upgrade.haproxy_info:
     url: "{{ hostvars[item].cloudant_lb_endpoint.stats_url | default(hostvars[item].cloudant_lb_stats_url) | default('')

@@ -42,14 +42,6 @@
     - cloudant_lb_virtual_url | length > 0
     - __holders | length != 1
 
-- name: Record whether the virtual address moved
-  ansible.builtin.set_fact:
-    cloudant_lb_address_note: "{{ '' if cloudant_lb_seen[0].holds == cloudant_lb_mark.held else __elsewhere }}"
-  vars:
-    __elsewhere: >-
-      The virtual address is now at {{ cloudant_lb_seen | dbfleet.upgrade.cloudant_lb('holders') | join }}:
-      keepalived did not give it back (nopreempt, or its priority).
-
 - name: Remove the out-of-service record
   ansible.builtin.file:
     path: "{{ cloudant_lb_mark_file }}"

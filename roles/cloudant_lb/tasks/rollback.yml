@@ -41,8 +41,3 @@
       ansible.builtin.include_tasks: watch.yml
       vars:
         cloudant_lb_watch: stopped
-
-    - name: Record the downtime of the virtual address
-      ansible.builtin.set_fact:
-        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('watched', __cloudant_lb_watched) }}"
-      when: fleet_swap | length > 0

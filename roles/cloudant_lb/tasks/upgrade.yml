@@ -19,7 +19,11 @@
     - name: Record that the balancer serves
       ansible.builtin.set_fact:
         fleet_standing: ""
-        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('noted', cloudant_lb_address_note) if cloudant_lb_address_note else fleet_swap }}"
+        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('noted', __moved) if cloudant_lb_seen[0].holds != cloudant_lb_mark.held else fleet_swap }}"
+      vars:
+        __moved: >-
+          The virtual address is now at {{ cloudant_lb_seen | dbfleet.upgrade.cloudant_lb('holders') | join }}:
+          keepalived did not fail back (nopreempt, or its priority).
 
   rescue:
     - name: Record the error
@@ -45,8 +49,3 @@
       ansible.builtin.include_tasks: watch.yml
       vars:
         cloudant_lb_watch: stopped
-
-    - name: Record the downtime of the virtual address
-      ansible.builtin.set_fact:
-        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('watched', __cloudant_lb_watched) }}"
-      when: fleet_swap | length > 0

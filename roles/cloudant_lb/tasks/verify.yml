@@ -24,4 +24,4 @@
 
 - name: Record the verification
   ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ fleet_plan_node.to }} answers, {{ fleet_fingerprint.sentence }}"
+    fleet_phase_detail: "{{ fleet_plan_node.to }} serves, {{ fleet_fingerprint.sentence }}"

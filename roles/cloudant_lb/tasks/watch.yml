@@ -13,3 +13,8 @@
   vars:
     ansible_become: false
   when: cloudant_lb_virtual_url | length > 0
+
+- name: Record the downtime of the virtual address
+  ansible.builtin.set_fact:
+    fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('watched', __cloudant_lb_watched) }}"
+  when: cloudant_lb_watch == 'stopped' and fleet_swap | length > 0

@@ -3,6 +3,7 @@ cloudant_lb_staged_config: "{{ fleet_state_dir }}/stage/haproxy.cfg"
 cloudant_lb_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 # Holds the balancer's state from before the change. It exists while the balancer is out of service.
 cloudant_lb_mark_file: "{{ fleet_state_dir }}/cloudant_lb_out.json"
+cloudant_lb_names: "{{ [inventory_hostname] + (hostvars | dbfleet.upgrade.cloudant_lb('others', inventory_hostname, fleet_cluster | string, groups)) }}"
 cloudant_lb_watch_dir: "{{ hostvars['localhost'].fleet_settings.cache_dir | expanduser }}/watch"
 cloudant_lb_watch_file: "{{ cloudant_lb_watch_dir }}/{{ hostvars['localhost'].fleet_run.id }}-{{ inventory_hostname }}.json"
 cloudant_lb_out_of_service: >-

@@ -29,14 +29,12 @@
       ansible.builtin.set_fact:
         fleet_fingerprint: "{{ __cloudant_to_new_cluster_verdict.record }}"
         fleet_phase_detail: "{{ __cloudant_to_new_cluster_verdict.detail }}"
+        fleet_waiting: "{{ '' if cloudant_to_new_cluster_scene.finish or __cloudant_to_new_cluster_verdict.objection else __cloudant_to_new_cluster_next }}"
+      vars:
+        __cloudant_to_new_cluster_next: >-
+          {{ __cloudant_to_new_cluster_verdict.headline }}. Point the applications to it, then run again with -e cloudant_to_new_cluster_finish=true
 
     - name: Fail if the clusters differ or were not fully compared
       ansible.builtin.fail:
         msg: "{{ __cloudant_to_new_cluster_verdict.objection }}"
       when: __cloudant_to_new_cluster_verdict.objection | length > 0
-
-    - name: Wait for the switch
-      ansible.builtin.set_fact:
-        fleet_waiting: >-
-          {{ __cloudant_to_new_cluster_verdict.headline }}. Point the applications to it, then run again with -e cloudant_to_new_cluster_finish=true
-      when: not cloudant_to_new_cluster_scene.finish

@@ -11,6 +11,7 @@
     password: "{{ __cloudant_to_new_cluster_server.password }}"
     timeout: "{{ __cloudant_to_new_cluster_server.timeout | default(omit) }}"
     details: "{{ __cloudant_to_new_cluster_patterns if item in __cloudant_to_new_cluster_detailed else [] }}"
+    migrated: "{{ __cloudant_to_new_cluster_state.databases | list if item == 'target' and item in __cloudant_to_new_cluster_detailed else [] }}"
     since: "{{ __cloudant_to_new_cluster_state | dbfleet.upgrade.cloudant_to_new_cluster('sequences', item) }}"
   loop: [source, target]
   when: __cloudant_to_new_cluster_server.host | length > 0

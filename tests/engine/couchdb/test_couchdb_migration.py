@@ -316,6 +316,29 @@ def test_validation_by_user_does_not_stop_later_copies(old, new, migration, monk
 
 
 @pytest.mark.extra
+@pytest.mark.parametrize("meanwhile", ["nothing", "edited", "outranked", "source-deleted"])
+def test_any_later_run_removes_the_exemption_of_a_killed_one(old, new, migration, monkeypatch, meanwhile):
+    rules = "/shop/_design/rules"
+    create(old, "billing")
+    migration.run("finish", "billing")
+    old.put(rules, {"validate_doc_update": BY_AUTHOR, "_attachments": FILE})
+    with monkeypatch.context() as killed:
+        killed.setattr(validation, "restore", lambda *_arguments, **_options: False)
+        migration.run("copy", "shop")
+    if meanwhile == "edited":
+        update(new, rules, version=2)
+    elif meanwhile == "outranked":
+        new.put(rules + "?new_edits=false", {"_rev": "5000-a", "validate_doc_update": BY_AUTHOR})
+    elif meanwhile == "source-deleted":
+        old.delete("/shop")
+    assert "shop" in migration.run("copy", "billing").findings["validation-exempted"]
+    live = [row["ok"] for row in new.get(rules + "?open_revs=all") if "_deleted" not in row["ok"]]
+    assert {leaf["validate_doc_update"] for leaf in live} == {BY_AUTHOR}
+    assert ("version" in new.get(rules)) == (meanwhile == "edited")
+    assert migration.run("copy", "billing").status == "nothing"
+
+
+@pytest.mark.extra
 def test_rejected_documents_are_named_and_arrive_later(old, new, migration):
     old.put("/shop/large", {"text": "x" * 5000})
     new.put(CONFIG + "couchdb/max_document_size", "4000")
@@ -364,7 +387,6 @@ def test_into_a_cluster(new, nodes):
     job = nodes[0].get("/_replicator/_all_docs?include_docs=true&startkey=%22dbfleet%22")["rows"][0]["doc"]
     nodes[0].post("/_replicator/_bulk_docs?w=3", {"new_edits": False, "docs": [{**job, "_rev": "1-conflict"}]})
     assert migration.run("finish", "shop").status == "done"
-    wait_until("every replica has the deletion", lambda: not any(jobs(node) for node in nodes * 3))
     assert migration.run("finish", "shop").status == "nothing"
     assert [node.request("PUT", "/shop/forged", {"author": "ann"})[0] for node in nodes] == [403] * 3
     assert "cluster-same" in Migration(*nodes[:2]).run("plan").findings

@@ -11,16 +11,19 @@ from threading import Event
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_baseline,
     cloudant_cluster_info,
+    cloudant_config_info,
     cloudant_node_info,
     cloudant_security_sync,
     cloudant_sync,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db import compatibility, configuration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.couch_binaries import NEW, fetch
+from dbfleet_lab.couch_binaries import NEW, OLD, fetch
 
 HOST = "127.0.0.1"
 MAINTENANCE = "/_node/_local/_config/couchdb/maintenance_mode"
@@ -146,8 +149,62 @@ def test_missed_security_change_is_applied_before_the_node_serves(nodes):
     assert not call_cluster(cloudant_security_sync, nodes)["changed"]
 
 
+@pytest.fixture
+def diverged(nodes):
+    """The nodes, the first two of which hold shop. Only the second has made it public."""
+    nodes[0].put("/shop?q=1&n=2")
+    (holders,) = nodes[0].get("/shop/_shards")["shards"].values()
+    nodes = sorted(nodes, key=lambda node: node.name not in holders)
+    nodes[1].put(shard_path(nodes[1], "shop") + "/_security", {})
+    return nodes
+
+
+def test_a_stale_peer_does_not_widen_access(diverged):
+    disputed = [one["database"] for one in call_cluster(cloudant_security_sync, diverged, wait=0)["differences"]]
+    diverged[0].put(MAINTENANCE, "true")
+    assert call_cluster(cloudant_security_sync, diverged, wait=0, disputed=disputed)["differences"]
+    assert diverged[0].get(shard_path(diverged[0], "shop") + "/_security")["members"] == {"roles": ["_admin"]}
+
+
+def test_a_security_change_during_the_repair_survives(diverged, monkeypatch):
+    newer, send, writes = {"members": {"names": ["ann"]}}, Client.node_local, []
+
+    def racing(client, method, *arguments, **options):
+        if method == "PUT" and not writes:
+            writes.append(diverged[1].put("/shop/_security", newer))
+        return send(client, method, *arguments, **options)
+
+    monkeypatch.setattr(Client, "node_local", racing)
+    diverged[0].put(MAINTENANCE, "true")
+    assert call_cluster(cloudant_security_sync, diverged, wait=0)["differences"] == []
+    assert [node.get(shard_path(node, "shop") + "/_security") for node in diverged[:2]] == [newer] * 2
+
+
+@pytest.mark.extra
+def test_couchdb_repairs_a_node_in_service(nodes):
+    nodes[0].put("/shop?q=1")
+    nodes[0].put(shard_path(nodes[0], "shop") + "/_security", {})
+    result = call_cluster(cloudant_security_sync, nodes)
+    assert (result["updated"], result["differences"]) == ([], []) and nodes[0].get("/shop/_security")["members"]
+
+
+@pytest.mark.extra
+def test_repeated_keys_are_read_as_each_version_does(start_couchdb):
+    server = start_couchdb(OLD)
+    with (server.directory / "local.ini").open("a") as ini:
+        ini.write("[app]\nkey =\nkey = one\nsame = 1\n[app]\nkey = two\nsame = 1\n")
+    for version, value in ((OLD, "one"), (NEW, "two")):
+        server.start(version)
+        files = cloudant_config_info.info(str(server.directory), version)["files"]
+        assert configuration.setting(files, "app", "key") == server.get("/_node/_local/_config/app/key") == value
+    (found,) = compatibility.behavior_findings(files, OLD, NEW)
+    assert "repeats [app] key. " in found["message"]
+    assert compatibility.behavior_findings(files, NEW, "3.4.3") == []
+
+
 def test_peers_that_disagree_are_reported_and_not_copied(nodes):
     nodes[0].put("/shop?q=1")
+    nodes[0].put(MAINTENANCE, "true")
     for node in nodes:
         node.put(shard_path(node, "shop") + "/_security", {"members": {"names": [node.name]}})
     result = call_cluster(cloudant_security_sync, nodes, wait=0)

@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.confi
     effective_settings,
     setting,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
@@ -63,7 +63,7 @@ def of_start(configured: Facts, target: str) -> list[Finding]:
 
 
 def behavior_findings(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
-    """Return warnings for removed APIs, and for changed defaults that the node's own settings do not override."""
+    """Return findings for removed APIs, repeated keys, and changed defaults that the node's own settings do not override."""
     old, new = release(source), release(target)
     own = effective_settings(_local_files(files))
     changed = [
@@ -90,7 +90,18 @@ def behavior_findings(files: Sequence[Facts], source: str, target: str) -> list[
         found.append(
             finding("api-removed", "warning", message, "use /_node/_local, full URLs and the field sizes instead")
         )
-    return found
+    return found + (_repeated_keys(files, source, target) if old < config.LAST_KEY_WINS <= new else [])
+
+
+def _repeated_keys(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+    """Name the settings whose value would change. The values are left out, because they can be secrets."""
+    local = _local_files(files)
+    old, new = (config.chain((one["content"] for one in local), first_wins) for first_wins in (True, False))
+    keys = [f"[{name[0]}] {name[1]}" for name in old if old[name] != new[name]]
+    if not keys:
+        return []
+    message = f"An ini file repeats {some(keys)}. CouchDB {source} uses the first value, and {target} the last"
+    return [finding("configuration-repeated", "blocker", message, "keep one line for each of these keys")]
 
 
 def engine_findings(server: Facts, files: Sequence[Facts], package: Facts, target: str) -> list[Finding]:

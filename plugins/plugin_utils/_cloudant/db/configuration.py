@@ -28,7 +28,7 @@ def setting(files: Sequence[Facts], section: str, key: str) -> str | None:
 
 
 def effective_settings(files: Sequence[Facts]) -> dict[tuple[str, str], str]:
-    return config.chain(one["content"] for one in files)
+    return config.chain((one["content"] for one in files), any(one.get("first_wins") for one in files))
 
 
 def of_configuration(node: Facts, files: Sequence[Facts], holds: Facts, etc: str) -> list[Finding]:

@@ -62,7 +62,8 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
         if name not in old.get("databases", entries) and not entry.get("finished")
     )
     all_finished = _is_finished(state, entries, databases, patterns)
-    leftover = any(entries[name].get("finished") for name in jobs)
+    exempted = set(new.get("exempted", ()))
+    leftover = bool(exempted) or any(entries[name].get("finished") for name in jobs)
     finish = bool(request["finish"] or all_finished)
     return {
         "state": {**state, "sources": sources, "databases": entries},
@@ -81,6 +82,7 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
         "lost": sorted(lost),
         "deleted": deleted,
         "jobs": sorted({*jobs, *pending}),
+        "exempted": sorted(exempted - set(pending)),  # a replication removes its own
         "engines": engines,
         "finish": finish,
         "moved": all_finished and "version" in new and not (pending or leftover or deleted),

@@ -68,4 +68,5 @@ def final_comparison(compared: Facts, databases: Sequence[str]) -> dict[str, Any
 
 def note(scene: Facts, compared: Facts, state: str) -> dict[str, Any]:
     """Return a state file in format 1."""
-    return {"cluster": scene["state"]["cluster"], "compared": dict(compared), "state": state}
+    cluster = scene["cluster"] if "cluster" in scene else scene["state"]["cluster"]
+    return {"cluster": cluster, "compared": dict(compared), "state": state}

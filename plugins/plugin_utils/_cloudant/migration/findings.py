@@ -40,8 +40,15 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     """Return the findings about both clusters. members are their results of cloudant_cluster_info."""
     sides = {"old": old, "new": new}
     unreachable = [_unreachable(name, info, batch["moved"]) for name, info in sides.items() if "version" not in info]
+    exempted = _named(
+        "validation-exempted",
+        "warning",
+        new.get("exempted", ()),
+        "An interrupted run left an exemption from validation functions in the new cluster",
+        "the next run that passes preflight removes it, and so does couchdb_replication with state=absent",
+    )
     if unreachable or batch["moved"]:
-        return unreachable
+        return unreachable + exempted
     # A member that is down can be the only one with the latest writes.
     unhealthy: list[Finding] = [
         {**one, "message": f"In the {name} cluster: {one['message']}"}
@@ -51,6 +58,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     ]
     return [
         *unhealthy,
+        *exempted,
         *_identity(batch, old, new, members),
         *_selection(batch, old, new),
         *_history(batch),

@@ -60,6 +60,7 @@ def test_a_later_file_of_the_chain_wins():
         ("[a]\nb = 1\n", "[n]\nb = 1\n", "[a]\nb = 1\n\n[n]\nb = 1\n"),
         ("[a]\nb = 1\n more\n[c]\n", "[a]\nb = 2\n lines\n here\n", "[a]\nb = 2\n lines\n here\n[c]\n"),
         ("[a]\nb = 1\nb = 2\n", "[a]\nb = 3\n", "[a]\nb = 3\n"),
+        ("[a]\nb = 1\nb = 2\n", "[a]\nb = 2\n", "[a]\nb = 2\n"),
         ("[a]\nb = 1\nb = 1\n", "[a]\nb = 3\n", "[a]\nb = 3\n"),
         ("[a]\nb = 1\n", "[a]\nb =\n", "[a]\nb =\n"),
         ("[a]\n[c]\nd = 1\n", "[a]\nb = 1\n", "[a]\nb = 1\n[c]\nd = 1\n"),

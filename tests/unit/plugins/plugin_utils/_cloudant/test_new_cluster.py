@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.filter.cloudant_to_new_cluster import FilterModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, effective
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
@@ -142,3 +143,17 @@ def test_deprecated_functions():
     kept = deprecated.without({"a": [1, 1], "b": [2, 2]}, {"databases": {"a": {"changed": True}}})
     record = deprecated.final_comparison(kept, ["a", "b"])
     assert (record["before"], record["skipped"]) == ({"databases": 1, "documents": 2}, ["database a"])
+
+
+@pytest.mark.parametrize("new", [info("a", uuid="other", max_document_size=0), info(uuid="other", databases={}), DOWN])
+def test_both_released_signatures_agree(new):
+    apply = FilterModule().filters()["cloudant_to_new_cluster"]
+    old, urls = info("a", "stats", product="cloudant", replications=["mine"]), ["http://old", "http://new"]
+    node, empty = {"package": {}, "disk": {"state_dir": {"free": 1}}}, {"databases": {}}
+    first = apply(old, "scene", new, {}, ["*"], urls)
+    second = apply(state.load({}), "scene", old, new, {"patterns": ["*"], "urls": urls, "finish": False, "accept": []})
+    assert (first["databases"], first["left"], first["state"]) == (["a"], ["stats"], "moving")
+    assert apply(node, "summary", first, "east") == apply(node, "summary", second, old, new, "east")
+    assert apply(first, "preflight", DOWN, HEALTHY) == apply(second, "preflight", old, new, [DOWN, HEALTHY]) != []
+    assert apply(["a"], "copied", empty, empty) == apply(second, "copied", empty, empty)
+    assert apply(first, "note", {}, "moved") == apply(second, "note", {}, "moved")
