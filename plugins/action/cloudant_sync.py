@@ -16,6 +16,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_sync
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import can_run_in_process, execute, routed
@@ -77,7 +78,7 @@ class Follower:
         requests = 0
         while True:
             if not self.driven():
-                raise AnsibleActionFail("ansible-playbook was ended. Nothing was changed by waiting")
+                raise AnsibleActionFail("ansible-playbook was ended. Nothing was changed")
             asked = self.clock()
             answer = self.ask(max(0, int(begun + self.limit - asked)))
             if "in_sync" not in answer:
@@ -88,7 +89,7 @@ class Follower:
             if answer["in_sync"] or now - begun >= self.limit:
                 return dict(answer, lag=answer["seconds"], seconds=round(now - begun, 1), requests=requests)
             before = now, answer
-            # A module that does not wait is not asked more than once a second.
+            # Poll at most once a second.
             self.sleep(max(0.0, 1.0 - (now - asked)))
 
     def _show(self, text: str) -> None:
@@ -111,7 +112,7 @@ def progress(answer: Answer, per_second: float) -> str:
     if answer["in_sync"]:
         return parts[0] + ", all have caught up"
     if answer["pending"]:
-        parts.append(f"{answer['pending']} changes pending")
+        parts.append(f"{plural(answer['pending'], 'change')} pending")
     if answer["pending"] and per_second:
         parts += [f"{per_second:.0f}/s", f"about {duration(answer['pending'] / per_second)} left"]
     return ", ".join(parts + waiting(answer))
@@ -121,8 +122,8 @@ def waiting(answer: Answer) -> list[str]:
     """Describe pending jobs and differing shard maps."""
     jobs = sum(count or 0 for count in answer["jobs"].values())
     unknown = len(answer["differing_maps"])
-    return ([f"{jobs} changes in internal replication jobs"] if jobs else []) + (
-        [f"{unknown} databases with differing shard maps"] if unknown else []
+    return ([f"{plural(jobs, 'change')} in internal replication jobs"] if jobs else []) + (
+        [f"{plural(unknown, 'database')} with differing shard maps"] if unknown else []
     )
 
 

@@ -19,4 +19,4 @@ class ActionModule(ProgressAction):
     def words(self, progress: dict[str, Any]) -> str:
         """Return the design document being indexed and its pending changes."""
         left = progress["left"]
-        return progress["design"] + (f", {left} changes to come" if left is not None else "")
+        return progress["design"] + (f", {left} changes pending" if left is not None else "")

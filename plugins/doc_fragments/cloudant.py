@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The options of every module that speaks to Cloudant Local or Apache CouchDB over HTTP."""
+"""Options of the modules that query Cloudant Local or Apache CouchDB over HTTP."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ options:
     type: int
     default: 5984
   ssl:
-    description: Whether the nodes speak HTTPS (port 6984, as a rule).
+    description: Whether the nodes use HTTPS, usually on port 6984.
     type: bool
     default: false
   username:
     description:
-      - A server administrator. Release 3 shows members, configuration and databases to nobody else.
-      - The release and C(/_up) are asked for without credentials, unless the server insists on them (C(require_valid_user)).
+      - A server administrator. CouchDB 3 requires one to list members, configuration and databases.
+      - The version and C(/_up) are requested without credentials, unless the server requires them (C(require_valid_user)).
     type: str
   password:
     description: Password of O(username). It is sent in a header or a body, never as a part of the URL.
@@ -35,14 +35,14 @@ options:
     choices: [basic, cookie]
     default: basic
   timeout:
-    description: Seconds to wait for a connection, and for the next byte of an answer.
+    description: Connection and read timeout in seconds.
     type: int
     default: 30
   retries:
     description:
-      - How often a request that only reads is repeated, half a second later, when the connection is refused or breaks, or the answer is
-        one that may pass (409, 500, 502, 503 or 504). A genuine server now and then answers 409 to the plain reading of a shard.
-      - A request that changes something is made once, and one that timed out is not repeated.
+      - Retries of a read, half a second apart, after a connection error or a transient
+        status (409, 500, 502, 503 or 504). CouchDB can return 409 while it opens a shard.
+      - Writes and timeouts are not retried.
     type: int
     default: 2
 """
@@ -54,14 +54,14 @@ requirements:
   - requests >= 2.20.0 (Python library), on the host on which the module runs
 notes:
   - >-
-    A failure returns RV(ignore:reason), so that a play can decide without reading prose.
+    A failure returns RV(ignore:reason), for use in conditions.
     V(credentials) means that the user or password is wrong or not an administrator's;
     V(tls) that the certificate is not trusted, has expired or belongs to another name;
-    V(unreachable) that nobody answers in time;
-    V(node-down) that the node that answers has no connection to the one that is asked for;
+    V(unreachable) that the server does not respond in time;
+    V(node-down) that the responding node is not connected to the requested one;
     V(not-found) that there is no such node or database;
     V(library) that a Python library is missing;
-    V(server) that the answer is another error or cannot be understood.
+    V(server) that the response is another error or cannot be parsed.
 """
 
     HOST = r"""
@@ -69,7 +69,7 @@ options:
   host:
     description:
       - Name or address of a node, as seen from the host on which the module runs.
-      - It has to be a node's own, not a load balancer's, behind which another node may answer each time.
+      - Do not use a load balancer, which may send each request to a different node.
     type: str
     default: localhost
 """
@@ -150,8 +150,8 @@ options:
 options:
   node_local_port:
     description:
-      - Port of the node-local HTTP interface (the C(backdoor)) of releases before 3, which tells of the copies of shards.
-      - These releases open it to the node itself only, unless their configuration says otherwise. Release 3 has none and needs none.
+      - Port of the node-local HTTP interface (the C(backdoor)) before CouchDB 3.0, which exposes shard replicas.
+      - By default it listens on loopback only.
     type: int
     default: 5986
 """
@@ -194,7 +194,7 @@ options:
         choices: [basic, cookie]
         default: basic
       timeout:
-        description: Seconds to wait for a connection, and for the next byte of an answer.
+        description: Connection and read timeout in seconds.
         type: int
         default: 30
       retries:

@@ -18,14 +18,14 @@ version_added: 0.1.0
 short_description: Compute facts and findings for a database node of CouchDB or Cloudant Local
 description:
   - Applies one of the pure functions of C(plugin_utils/_cloudant) to module results.
-  - Made for the role P(dbfleet.upgrade.cloudant_db#role). The functions may change with any release.
+  - Internal to the role P(dbfleet.upgrade.cloudant_db#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
 """
 
 EXAMPLES = r"""
-- name: See where nodes answer
+- name: List the nodes' addresses
   ansible.builtin.debug:
     msg: "{{ groups['cloudant_db'] | dbfleet.upgrade.cloudant_db('addresses', hostvars, 5984) }}"
 """

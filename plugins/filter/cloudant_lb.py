@@ -18,7 +18,7 @@ version_added: 0.1.0
 short_description: Compute facts and findings for a load balancer
 description:
   - Applies one of the pure functions of C(plugin_utils/_cloudant/lb) to module results.
-  - Made for the role P(dbfleet.upgrade.cloudant_lb#role). The functions may change with any release.
+  - Internal to the role P(dbfleet.upgrade.cloudant_lb#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch

@@ -90,7 +90,7 @@ copies:
       description: Changes in pending internal replication jobs; null before 2.0 or with a wrong O(name).
       type: int
     maps:
-      description: By database and range, a list of the name of the shard and the list of nodes that should hold a copy.
+      description: By database and range, a list of the name of the shard and the list of nodes that should hold a replica.
       type: dict
       sample:
         default/orders:

@@ -201,7 +201,7 @@ before:
       description: The HTTP status code.
       type: int
     flag:
-      description: The flag in each section, null where it was not set. With O(via=cast) what C(cast) says, V(IN) or V(OUT).
+      description: The flag in each section, null where it was not set. With O(via=cast) the output of C(cast), V(IN) or V(OUT).
       type: dict
   sample: {status: ok, code: 200, flag: {couchdb: null, cloudant: null}}
 after:

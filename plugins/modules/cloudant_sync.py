@@ -108,21 +108,21 @@ EXAMPLES = r"""
 RETURN = r"""
 in_sync:
   description: Whether all have caught up.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: bool
 pairs:
   description: The numbers of ordered replica pairs that have caught up and that were compared.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: dict
   sample: {done: 118, total: 120}
 pending:
   description: The total lag in update sequences.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: int
   sample: 2304
 behind:
   description: The first five pairs that are behind.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: list
   elements: dict
   contains:
@@ -147,25 +147,25 @@ behind:
       type: int
 differing_maps:
   description: Databases whose shard maps differ between nodes.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: list
   elements: str
 jobs:
   description: Changes in pending internal replication jobs, by Erlang name. 0 does not imply that replicas are in sync.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: dict
   sample: {couchdb@10.0.0.1: 0, couchdb@10.0.0.2: 0, couchdb@10.0.0.3: 12}
 lag:
   description: With RV(in_sync), every write older than this many seconds has been replicated.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: float
 seconds:
   description: How long it took.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: float
 requests:
   description: How many HTTP requests were made.
-  returned: when the cluster could be asked
+  returned: when the cluster responded
   type: int
 problems:
   description: What is wrong with the members, as M(dbfleet.upgrade.cloudant_cluster_info) returns it.

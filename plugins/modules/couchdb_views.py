@@ -92,14 +92,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import Tell  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import Report  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def answer(params, check_mode, tell=silent):
-    # type: (Dict[str, Any], bool, Tell) -> Dict[str, Any]
-    return build(params, connect, check_mode, CLOCK, time.sleep, tell)
+def answer(params, check_mode, report=silent):
+    # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
+    return build(params, connect, check_mode, CLOCK, time.sleep, report)
 
 
 def main():

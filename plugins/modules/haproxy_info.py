@@ -89,8 +89,8 @@ backends:
         status:
           description:
             - As HAProxy shows it. V(UP 1/3) is a server whose checks begin to fail, V(DOWN 1/2) one whose checks begin to pass.
-            - With C(http-check disable-on-404), a server that was up and answers its check with 404 becomes V(NOLB). One that comes
-              up while it answers 404 stays V(DOWN), with RV(backends[].servers[].check_status) V(L7STS) and the code 404.
+            - With C(http-check disable-on-404), a server that was up and returns 404 to its check becomes V(NOLB). One that comes
+              up while it returns 404 stays V(DOWN), with RV(backends[].servers[].check_status) V(L7STS) and the code 404.
           type: str
           sample: NOLB
         out:

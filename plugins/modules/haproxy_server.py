@@ -47,14 +47,14 @@ options:
   wait:
     description:
       - Seconds to wait for the effect. A server that is V(ready) has to be up by then, or the module fails.
-      - With V(drain) and V(maint), it waits until no session is left. RV(server) says how many there are when the time is over.
+      - With V(drain) and V(maint), it waits until no session is left. RV(server) has the number remaining at the timeout.
     type: int
     default: 0
 notes:
   - The page needs C(stats admin), and the socket C(level admin).
   - A server that is C(DOWN) or C(NOLB) looks the same whether it is drained or not. Its state is set in any case, and that counts as a
     change.
-  - HAProxy forgets the state with a reload, unless it has a C(server-state-file). With C(nbproc), each process has a state of its own.
+  - HAProxy forgets the state with a reload, unless it has a C(server-state-file). With C(nbproc), each process has its own state.
 seealso:
   - module: dbfleet.upgrade.haproxy_info
 """

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters of CouchDB that are upgraded under load, and broken on purpose: one node at a time is away, and none is back too soon."""
+"""Faults during rolling upgrades of CouchDB under load."""
 
 from __future__ import annotations
 
@@ -136,7 +136,7 @@ class Watch:
 
 
 def noticed_nothing(load: Load, nodes: Sequence[Couch]) -> None:
-    """Prove that the clients of a balancer got everything, and that every node has everything that they wrote."""
+    """Assert that the clients of a balancer got everything, and that every node has everything that they wrote."""
     assert load.writes > 100
     assert load.failures == []
     assert load.stale == []
@@ -144,7 +144,7 @@ def noticed_nothing(load: Load, nodes: Sequence[Couch]) -> None:
 
 
 def is_whole(one: Cluster, version: str) -> None:
-    """Prove that all nodes serve a release, as members of one cluster, and that nothing of a run is left."""
+    """Assert that all nodes serve a release, as members of one cluster, and that nothing of a run is left."""
     assert one.versions() == [version] * len(one.hosts)
     assert one.up() == [OK] * len(one.hosts)
     names = sorted(f"couchdb@{node}.{one.name}.test" for node in one.hosts)
@@ -159,7 +159,7 @@ def done(one: Cluster, run: Run) -> None:
 
 
 @pytest.mark.parametrize("folder", ["bad", "same"])
-def test_a_node_whose_new_release_fails_serves_with_the_old_one(three: Cluster, folder: str) -> None:
+def test_a_node_whose_new_version_fails_serves_with_the_old_one(three: Cluster, folder: str) -> None:
     before = {node: three.installed(node) for node in NODES[1:]}
     with three.load() as load:
         run = three.run(fleet_package=package(NEW, folder))
@@ -187,7 +187,7 @@ def documents(node: Couch) -> dict[str, Any]:
 
 
 @pytest.mark.sample
-def test_a_node_alone_is_upgraded_and_told_to_be_away(one: Cluster) -> None:
+def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
     before = documents(one.couch("db1"))
     run = one.run()
     done(one, run)
@@ -196,7 +196,7 @@ def test_a_node_alone_is_upgraded_and_told_to_be_away(one: Cluster) -> None:
     assert run.nodes["db1"]["fingerprint"]["before"]["sole_copies"] > 0
 
 
-def test_a_node_alone_whose_new_release_fails_serves_with_the_old_one(one: Cluster) -> None:
+def test_a_single_node_whose_new_version_fails_serves_with_the_old_one(one: Cluster) -> None:
     before = documents(one.couch("db1"))
     run = one.run(fleet_package=package(NEW, "bad"))
     assert run.code != 0 and run.statuses() == {"db1": "rolled_back"}
@@ -204,7 +204,7 @@ def test_a_node_alone_whose_new_release_fails_serves_with_the_old_one(one: Clust
     assert documents(one.couch("db1")) == before
 
 
-def test_a_node_alone_that_a_dead_run_left_is_recovered(one: Cluster) -> None:
+def test_a_single_node_that_a_killed_run_left_is_recovered(one: Cluster) -> None:
     kill_at(one.start(), "db1  swap: ")
     wait_for_workers(one)
     assert one.up() == [MAINTENANCE]
@@ -323,7 +323,7 @@ def test_recover_after_controller_and_swap_were_killed(three: Cluster, step: str
     noticed_nothing(load, three.couches())
 
 
-def test_recover_brings_back_a_node_that_runs_the_new_release(three: Cluster) -> None:
+def test_recover_brings_back_a_node_that_runs_the_new_version(three: Cluster) -> None:
     """It has the release that the dead run left there, and what was written meanwhile."""
     with three.load() as load:
         kill_at(three.start(), task("cloudant_db", "Wait until the node has caught up"))
@@ -388,7 +388,7 @@ def test_a_rehearsal_and_a_second_run_change_nothing(three: Cluster) -> None:
     assert {node: three.effects(node) for node in NODES} == before
 
 
-def test_all_nodes_go_back_one_after_the_other(three: Cluster) -> None:
+def test_all_nodes_roll_back_one_after_the_other(three: Cluster) -> None:
     assert three.run().code == 0
     with three.load() as load:
         back = three.run(playbook="rollback", fleet_hosts="cloudant_db")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Balancers whose upgrade fails or is refused: the virtual address answers, and a balancer gets it only when it serves."""
+"""Failed and refused upgrades of load balancers. The virtual address must keep responding."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def is_untouched(pair: Fleet, node: str) -> bool:
 
 
 @pytest.mark.sample
-def test_a_release_that_cannot_start_is_rolled_back_while_the_other_serves(pair: Fleet) -> None:
+def test_a_version_that_cannot_start_is_rolled_back_while_the_other_serves(pair: Fleet) -> None:
     with Prober(address(pair), 5984, "/_up", 200, interval=0.1) as prober:
         run = upgrade(pair, fleet_package=package("2.6.13", "bad"))
     assert run.code != 0
@@ -73,7 +73,7 @@ def test_a_release_that_cannot_start_is_rolled_back_while_the_other_serves(pair:
     assert any("The virtual address was polled" in note for note in run.nodes["lb1"]["swap"]["notes"])
 
 
-def test_a_configuration_that_the_new_release_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:
+def test_a_configuration_that_the_new_version_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:
     run = upgrade(pair, fleet_package=package("2.6.13", "strict"))
     assert run.code != 0
     assert "unknown keyword 'monitor-uri'" in run.report["nodes"][0]["outcome"]["reason"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cloudant Local, from which nothing leads back: what would stop the change is found before it, and what was cut off is gone on with."""
+"""Cloudant Local has no rollback, so blockers must be found in advance and interrupted upgrades must resume."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local])
     refused(one, "one-way", "Rollback is impossible", fleet_accept=[])
 
 
-def test_a_host_that_would_be_named_otherwise_stops_all_while_the_old_release_serves(
+def test_a_host_that_would_be_named_otherwise_stops_all_while_the_old_version_serves(
     local: Callable[..., Local],
 ) -> None:
     one = local("--nodes", "2")
@@ -144,9 +144,7 @@ CUT_OFF = [
 
 
 @pytest.mark.parametrize("package", CUT_OFF)
-def test_recover_finishes_what_was_cut_off_for_nothing_leads_back(
-    local: Callable[..., Local], package: list[str]
-) -> None:
+def test_recover_finishes_what_was_interrupted(local: Callable[..., Local], package: list[str]) -> None:
     one = local("--nodes", "2")
     before = one.documents()
     with killed_installation(one, "db1", *package):
@@ -163,7 +161,7 @@ def test_recover_finishes_what_was_cut_off_for_nothing_leads_back(
 
 
 @pytest.mark.parametrize("playbook", ["cloudant_lb", "recover"])
-def test_a_balancer_that_was_cut_off_while_the_other_serves(local: Callable[..., Local], playbook: str) -> None:
+def test_a_balancer_that_was_interrupted_while_the_other_serves(local: Callable[..., Local], playbook: str) -> None:
     one = local("--nodes", "1", "--balancers", "2")
     inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))
     address = inventory["cloudant_lb"]["vars"]["cloudant_lb_virtual_address"]

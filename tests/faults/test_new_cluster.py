@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moves of databases into a new cluster that are cut off, refused or disturbed: nothing is missing in the end."""
+"""Interrupted and refused migrations to a new cluster."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class Move(Cluster):
         return {row["id"]: row["changes"] for row in couch.get(database, "_changes")["results"]}
 
     def is_moved(self, *databases: str) -> None:
-        """Prove that the new cluster holds what the old one does."""
+        """Assert that the new cluster holds what the old one does."""
         for name in databases or ("metrics/east", "odd_$()+-/name", "accounts", "empty"):
             assert self.revisions(self.new, name) == self.revisions(self.old, name)
 

@@ -18,7 +18,7 @@ ADDED = ("", "[couchdb]", FLAG)
 """What the upgrade adds to the last file of the configuration, beside comments."""
 
 
-def test_new_release_serves(couch: Couch) -> None:
+def test_new_version_serves(couch: Couch) -> None:
     assert couch.version() == "3.3.1"
 
 
@@ -78,7 +78,7 @@ def settings(configuration: list[str]) -> list[str]:
     return [line for line in configuration if line not in ADDED and not line.endswith("by dbfleet.upgrade")]
 
 
-def test_default_settings_are_those_of_the_release(host: Host) -> None:
+def test_default_settings_are_those_of_the_version(host: Host) -> None:
     assert host.check_output("dpkg --verify couchdb | grep -v ' c ' || true") == ""
 
 
@@ -87,7 +87,7 @@ def test_nothing_is_left_of_the_change(host: Host) -> None:
     assert not host.file(f"{STATE}/maintenance.json").exists
 
 
-def test_state_folder_is_for_root_alone(host: Host) -> None:
+def test_state_directory_is_for_root_alone(host: Host) -> None:
     assert (host.file(STATE).user, host.file(STATE).mode) == ("root", 0o700)
 
 

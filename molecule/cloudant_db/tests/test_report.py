@@ -11,7 +11,7 @@ from typing import Any
 NODES = ["db1", "db2", "db3"]
 
 
-def test_upgrade_is_well(upgrade_report: dict[str, Any]) -> None:
+def test_upgrade_is_healthy(upgrade_report: dict[str, Any]) -> None:
     assert upgrade_report["ok"] is True
     assert [(node["name"], node["status"]) for node in upgrade_report["nodes"]] == [(name, "done") for name in NODES]
 

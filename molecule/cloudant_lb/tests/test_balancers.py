@@ -30,7 +30,7 @@ def report() -> dict[str, Any]:
     return found
 
 
-def test_new_release_runs(host: Host) -> None:
+def test_new_version_runs(host: Host) -> None:
     assert host.package("haproxy").version.startswith("2.6.13-")
     process = host.check_output("systemctl show haproxy --property MainPID --value")
     assert host.check_output(f"/proc/{process}/exe -v").startswith("HAProxy version 2.6.13-")
@@ -64,7 +64,7 @@ def test_client_lost_nothing() -> None:
     assert seen["lost"] == 0
 
 
-def test_report_tells_for_how_long_nobody_answered(report: dict[str, Any], name: str) -> None:
+def test_report_reports_for_how_long_the_address_was_down(report: dict[str, Any], name: str) -> None:
     node = next(node for node in report["nodes"] if node["name"] == name)
     assert node["status"] == "done"
     [note] = [note for note in node["swap"]["notes"] if note.startswith("The virtual address was polled")]

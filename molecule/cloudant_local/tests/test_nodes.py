@@ -33,11 +33,11 @@ def balancer(host: Host, name: str) -> Host:
     return host
 
 
-def test_release_is_the_new_one(host: Host) -> None:
+def test_version_is_the_new_one(host: Host) -> None:
     assert host.file("/root/cloudant/version.txt").content_string.strip() == "1.1.0"
 
 
-def test_new_release_serves(couch: Couch) -> None:
+def test_new_version_serves(couch: Couch) -> None:
     welcome = couch.get()
     assert (welcome["version"], welcome["vendor"]["version"]) == ("2.0.0", "1.1.0")
     assert couch.up()["status"] == "ok"

@@ -92,7 +92,7 @@ def setting(name, value):
 
 def merged(text, settings):
     # type: (str, Settings) -> str
-    """Return text with the settings that it lacks or has otherwise; its order and comments stay."""
+    """Apply the settings to an ini file, keeping its order and comments."""
     present, repeated = parse_ini(text), ambiguous(text)
     wanted = [name for name in settings if name not in present or name in repeated or present[name].value != settings[name].value]
     lines = []  # type: List[str]
@@ -155,7 +155,7 @@ def _value(lines):
 
 def _add(lines, section, added):
     # type: (List[str], str, List[str]) -> None
-    """Put lines at the end of a section, which is made where there is none."""
+    """Append lines to a section, creating it if needed."""
     end, current = None, ""  # type: Optional[int], str
     for number, line in enumerate(lines):
         header = SECTION.match(line)
@@ -281,7 +281,7 @@ def balancer_node(text):
     if user is None or not nodes:
         raise FleetError(
             "haproxy.cfg has no {0}".format("'stats auth'" if user is None else "server"),
-            "user and password of the statistics page, and the database nodes: CAST asks for both",
+            "user and password of the statistics page, and the database nodes: CAST requires both",
             "complete haproxy.cfg",
             reason="config",
         )

@@ -71,12 +71,12 @@ class Host(object):
 
     def hostname(self):
         # type: () -> str
-        """The name that CAST gives to the node."""
+        """Return the name that CAST gives to the node."""
         return self.query(["hostname", "-f"]).out.strip()
 
     def processes(self, user):
         # type: (str) -> List[int]
-        """The processes of a user, by real or effective id; none where there is no such user. A zombie runs no more."""
+        """List a user's processes by real or effective id, without zombies. An unknown user has none."""
         try:
             uid = pwd.getpwnam(user).pw_uid
         except KeyError:
@@ -221,7 +221,7 @@ def check_program(path):
     if os.statvfs(path).f_flag & NOEXEC:
         raise FleetError(
             "{0} is on a file system that is mounted noexec".format(path),
-            "a place from which programs can be run",
+            "a file system that allows execution",
             "copy the installer to another directory",
             reason="installer",
         )
@@ -230,8 +230,8 @@ def check_program(path):
 def _still_running(command, limit):
     # type: (str, int) -> FleetError
     return FleetError(
-        "{0} has not ended in {1} s; it goes on".format(command, limit),
+        "{0} has not ended in {1} s; it is still running".format(command, limit),
         "an end within timeout",
-        "wait until it has ended, or end it",
+        "wait for it to exit, or kill it",
         reason="busy",
     )

@@ -187,7 +187,7 @@ class Installation(object):
     def _verify(self):
         # type: () -> None
         if not copies.read(self._directory):
-            raise FleetError("There are no copies in {0}".format(self._directory), "the configuration of the node", "put them back")
+            raise FleetError("There is no backup in {0}".format(self._directory), "the configuration of the node", "put them back")
         copies.verify(self._directory)
 
     def _keep(self):
@@ -204,9 +204,9 @@ class Installation(object):
         self._verify()
         if self._node.cast_input(True) != self._node.cast_input(False):
             raise FleetError(
-                "The copies in {0} do not say all that the configuration says".format(self._directory),
-                "files, and no links to files elsewhere, where passwords, cookie or servers stand",
-                "put files in the place of such links",
+                "The configuration backup in {0} is incomplete".format(self._directory),
+                "regular files for passwords, cookie and servers",
+                "replace the symbolic links with files",
                 reason="config",
             )
         self._journal["links"] = [link for path in paths for link in _links(path)]
@@ -266,7 +266,7 @@ class Installation(object):
             raise FleetError(
                 "Processes of {0} do not end: {1}".format(self._options["user"], ", ".join(str(pid) for pid in left)),
                 "none: the new version could not start beside them",
-                "end them, or reboot the node",
+                "kill them, or reboot the node",
                 reason="processes",
             )
 
@@ -281,7 +281,7 @@ class Installation(object):
             raise FleetError(
                 "The installer brought {0}".format(self._release() or "no " + VERSION_FILE),
                 self._options["version"],
-                "put the installer of that version in its place",
+                "use the installer of that version",
                 reason="installer",
             )
         cast_input = os.path.join(self._options["state_dir"], "installer.yaml")
@@ -298,7 +298,7 @@ class Installation(object):
         if os.path.exists(path):
             aside = "{0}.{1:d}".format(EXTRACTED, int(self._now()))
             self._host.rename(path, self._host.path(aside))
-            self._notes.append("what was left in {0} is now {1}".format(EXTRACTED, aside))
+            self._notes.append("leftover files in {0} were moved to {1}".format(EXTRACTED, aside))
 
     def _configure(self, again):
         # type: (bool) -> None

@@ -52,7 +52,7 @@ class _Node(object):
             raise FleetError(
                 "{0} exited with {1}: {2}".format(" ".join(argv), result.rc, _last_lines(result.out + result.err)),
                 "exit code 0",
-                "all that it printed is in {0}".format(self._host.log.path),
+                "see its full output in {0}".format(self._host.log.path),
                 reason="command",
             )
 
@@ -68,7 +68,7 @@ class _Node(object):
         if not os.path.isfile(place) or os.path.islink(place):
             raise FleetError(
                 "There is no file {0}".format(place),
-                "the configuration of the node, in a file and not in a link",
+                "the node's configuration in a regular file",
                 "put it there",
                 reason="config",
             )
@@ -141,14 +141,14 @@ class DatabaseNode(_Node):
         if name != wanted:
             raise FleetError(
                 "The Erlang node is {0}, and 'hostname -f' makes it {1}".format(name or "without -name in vm.args", wanted),
-                "the same: otherwise the node comes back as a further member, without data",
+                "the same name, or the node would rejoin as a new, empty member",
                 "correct the host's name, in /etc/hosts or DNS; a node with another name has to be upgraded by hand",
                 reason="name",
             )
         if cookie is None:
             raise FleetError(
                 "vm.args has no -setcookie",
-                "the cookie of the cluster: without it the node comes back alone",
+                "the cookie of the cluster: without it the node cannot rejoin",
                 "set it",
                 reason="credentials",
             )
@@ -184,7 +184,7 @@ class DatabaseNode(_Node):
         if other:
             raise FleetError(
                 "CAST has given the node another {0}; it is in maintenance".format(" and ".join(other)),
-                "what {0} says".format(self._place(path, True)),
+                "the value in {0}".format(self._place(path, True)),
                 "correct {0}".format(self._place(path, False)),
                 reason="identity",
             )
@@ -205,7 +205,7 @@ class DatabaseNode(_Node):
         if found != "IN":
             raise FleetError(
                 "The node is out of maintenance, and may serve stale data",
-                "that it is in maintenance until it has caught up",
+                "maintenance mode until it has caught up",
                 "take it out of service at once: {0} node maintenance --true".format(self._options["cast_path"]),
                 reason="maintenance",
             )
@@ -225,7 +225,7 @@ class BalancerNode(_Node):
 
     def configure(self, again, links):
         # type: (bool, List[List[str]]) -> List[str]
-        """Put the kept haproxy.cfg in the place of CAST's, if HAProxy takes it; return what a person may want to look at.
+        """Restore the saved haproxy.cfg if HAProxy accepts it, and return notes for the report.
 
         CAST's stays beside. One that is neither, when this is done again, is what a person made of it, and stays.
         """
@@ -241,16 +241,16 @@ class BalancerNode(_Node):
             changed = True
         if changed or again:
             self._restart()
-        return ["haproxy.cfg as CAST makes it is {0}".format(beside)] if os.path.exists(beside) else []
+        return ["CAST's haproxy.cfg is saved as {0}".format(beside)] if os.path.exists(beside) else []
 
     def _check(self, path):
         # type: (str) -> None
         result = self._host.query(["haproxy", "-c", "-f", path], script_environment("haproxy", self._host.path("")))
         if result.rc != 0:
             raise FleetError(
-                "HAProxy rejects {0}, and runs with what CAST has made: {1}".format(path, failure_text(result)),
+                "HAProxy rejects {0}, and runs with CAST's configuration: {1}".format(path, failure_text(result)),
                 "a configuration that the new version can be started with",
-                "make {0} what it has to be; then it stays as it is".format(self._place(HAPROXY + "/haproxy.cfg", False)),
+                "correct {0}; later runs keep it".format(self._place(HAPROXY + "/haproxy.cfg", False)),
                 reason="haproxy",
             )
 

@@ -13,6 +13,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -177,11 +178,11 @@ def _miscounted(nodes, reached):
     if len(members) == len(nodes):
         return []
     message = (
-        "The cluster has {0} members ({1}), and {2} addresses were given. What to do: give the address of every member; "
-        "a node that came back with another name is one member more"
+        "The cluster has {0} ({1}), but nodes lists {2}. What to do: give the address of every member; "
+        "a node that rejoined with another name counts twice"
     )
     asked = {node["name"] for node in reached}
-    return [_problem("member-count-differs", message.format(len(members), _list(members), len(nodes)), members - asked)]
+    return [_problem("member-count-differs", message.format(plural(len(members), "member"), _list(members), len(nodes)), members - asked)]
 
 
 def _changed(reached, expected):
@@ -189,14 +190,14 @@ def _changed(reached, expected):
     if expected is None or sorted(expected) == names(reached):
         return []
     lost, new = set(expected) - set(names(reached)), set(names(reached)) - set(expected)
-    message = "The members are not those that were expected: lost {0}, new {1}. What to do: compare -name in vm.args"
+    message = "The membership has changed: lost {0}, new {1}. What to do: compare -name in vm.args"
     return [_problem("members-changed", message.format(_list(lost), _list(new)), lost | new)]
 
 
 def _not_up(node):
     # type: (Found) -> Found
     status = node["up"]["status"]
-    message = "/_up of {0} says {1}. What to do: {2}"
+    message = "/_up of {0} reports {1}. What to do: {2}"
     if status in ("maintenance_mode", "nolb"):
         remedy = "find out who set it, and take the node out of maintenance"
         return _problem("in-maintenance", message.format(_called(node), status, remedy), [_called(node)])
@@ -218,7 +219,7 @@ def available(observer, reached):
 
 def read_databases(client):
     # type: (Any) -> Tuple[List[Found], List[Found]]
-    """All databases with shards and security, and a problem for what cannot be read. Three requests for each database."""
+    """Return each database's shards and security, and problems for unreadable ones. Three requests for each database."""
     try:
         listed = client.all_dbs()
     except FleetError as error:
@@ -254,7 +255,7 @@ def _short_of_copies(databases, there):
     copies = set(database["shards"][shard])
     message = (
         "Shard ranges with unavailable replicas: {0}, among them {1} of {2}, with {3} of {4}. "
-        "What to do: bring back the members, and wait until they have caught up"
+        "What to do: restore the members, and wait until they have caught up"
     ).format(len(short), shard, to_native(database["name"]), len(copies & there), len(copies))
     gone = {name for database, shard in short for name in database["shards"][shard]} - there
     return [_problem("shard-copies-missing", message, gone, {database["name"] for database, _shard in short})]

@@ -55,16 +55,16 @@ PAUSE = 1.0
 
 
 class Comparison(object):
-    """The comparison of one database. tell receives the progress every few seconds."""
+    """The comparison of one database. report receives the progress every few seconds."""
 
-    def __init__(self, sides, params, clock, sleep, tell):
-        # type: (List[Side], Dict[str, Any], Callable[[], float], Callable[[float], Any], pair.Tell) -> None
+    def __init__(self, sides, params, clock, sleep, report):
+        # type: (List[Side], Dict[str, Any], Callable[[], float], Callable[[float], Any], pair.Report) -> None
         self._sides = sides
         self._params = params
         self._since = params["target_since"].get(params["database"])
         self._clock = clock
         self._sleep = sleep
-        self._tell = tell
+        self._report = report
 
     def run(self, directory):
         # type: (str) -> Dict[str, Any]
@@ -103,7 +103,7 @@ class Comparison(object):
                     done.get()
                     reading.remove(done)
                 if reading:
-                    self._tell(progress(sum(side.rows for side in self._sides), sum(documents), self._clock() - begun))
+                    self._report(progress(sum(side.rows for side in self._sides), sum(documents), self._clock() - begun))
         finally:
             pool.terminate()
         if self._since is not None:
@@ -185,19 +185,19 @@ def _work_directory(parent):
         )
 
 
-def compare(params, connect, clock, sleep, tell):
-    # type: (Dict[str, Any], Callable[[Any], Any], Callable[[], float], Callable[[float], Any], pair.Tell) -> Dict[str, Any]
+def compare(params, connect, clock, sleep, report):
+    # type: (Dict[str, Any], Callable[[Any], Any], Callable[[], float], Callable[[float], Any], pair.Report) -> Dict[str, Any]
     """Return the result of couchdb_compare."""
 
-    def compare_one(one, tell):
-        # type: (Dict[str, Any], pair.Tell) -> Dict[str, Any]
+    def compare_one(one, report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
         begun = clock()
         with _work_directory(one["work_dir"] or tempfile.gettempdir()) as directory:
             sides = [
                 Side(connect(one[name]), database, one[name]["retries"], os.path.join(directory, name))
                 for database, name in zip(pair.databases(one), SIDES)
             ]
-            result = Comparison(sides, one, clock, sleep, tell).run(directory)
+            result = Comparison(sides, one, clock, sleep, report).run(directory)
         return dict(result, changed=False, seconds=round(clock() - begun, 1), requests=sum(side.client.requests for side in sides))
 
-    return pair.for_each(params, compare_one, tell)
+    return pair.for_each(params, compare_one, report)

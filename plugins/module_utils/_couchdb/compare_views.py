@@ -56,7 +56,7 @@ def compare_views(sides, excluded, directory, in_use):
 
 def _digests(sides, readers, index, excluded, directory):
     # type: (List[Any], List[Reader], Any, Set[int], str) -> List[Dict[str, Any]]
-    """The rows go to disk first, because only afterwards is it known which documents were written meanwhile."""
+    """Return the rows go to disk first, because only afterwards is it known which documents were written meanwhile."""
     with tempfile.TemporaryFile(dir=directory) as source, tempfile.TemporaryFile(dir=directory) as target:
         totals = [_spool(reader, index, spool) for reader, spool in zip(readers, (source, target))]
         for side in sides:

@@ -38,11 +38,11 @@ def record(client, params):
     # type: (Any, Found) -> Found
     """Return everything that a sync check reads from this node."""
     node = Node(client, params["host"], params["port"], params["name"])
-    found = node.look()
+    found = node.observe()
     if node.name is None:
         raise FleetError(
             "The node at {0} does not report its Erlang name, and no unique member has the address {1}".format(client.url, params["host"]),
-            "a name, by which its copies are known to the others",
+            "a name, which identifies its replicas",
             "set name to that of -name in vm.args of the node",
             reason="name",
         )
@@ -146,5 +146,5 @@ class RecordedClient(object):
         # type: (str) -> Found
         copies = self.recording["shards"]
         if shard not in copies:
-            raise FleetError("{0} has no copy of {1}".format(self.recording["name"], shard), reason="not-found")
+            raise FleetError("{0} has no replica of {1}".format(self.recording["name"], shard), reason="not-found")
         return copies[shard]

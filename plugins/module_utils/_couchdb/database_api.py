@@ -126,8 +126,8 @@ class DatabaseApi(Api):
         names = sorted(revisions)
         found = []  # type: List[str]
         for start in range(0, len(names), REVS_DIFF_BATCH):
-            asked = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
-            found += self._read(self._ask("POST", self.url + path, asked), "POST {0}".format(path))
+            batch = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
+            found += self._read(self._ask("POST", self.url + path, batch), "POST {0}".format(path))
         return found
 
     def names(self, database):

@@ -51,7 +51,7 @@ def read(params, connect):
     selected = [name for name in matching(infos, params["details"]) if name not in CLUSTER_LOCAL]
     details = pair.for_each(
         dict(params, databases=selected, parallel=PARALLEL),
-        lambda one, _tell: _details(connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])),
+        lambda one, _report: _details(connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])),
     )["databases"]
     return {
         "product": found["product"],

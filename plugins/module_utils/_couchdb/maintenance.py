@@ -151,7 +151,7 @@ def _observe(observer, state, section, tolerant):
     # type: (Any, str, Optional[str], bool) -> Observation
     """Query an observer. If tolerant, a transient error counts as disagreement."""
     try:
-        return observer.look(state, section)
+        return observer.observe(state, section)
     except FleetError as error:
         if not tolerant or error.facts.get("reason") in PERMANENT:
             raise
@@ -176,7 +176,7 @@ def _seen(observations):
 
 def _holder(state, flag):
     # type: (str, Dict[str, Optional[str]]) -> Optional[str]
-    """The section that holds the value of the state."""
+    """Return the section that holds the value of the state."""
     return next((section for section in SECTIONS if flag.get(section) == VALUES[state]), None)
 
 
@@ -207,8 +207,8 @@ def _no_effect(state, before, ways):
     tried = " and ".join("by cast" if way.section is None else "in section {0}".format(way.section) for way in ways)
     done = "was set {0}, and restored".format(tried) if ways else "is set already: {0}".format(_flag(before))
     return FleetError(
-        "The flag has no effect: it {0}, but /_up says {1}".format(done, before["status"]),
-        "/_up says {0}".format(STATUS[state]),
+        "The flag has no effect: it {0}, but /_up reports {1}".format(done, before["status"]),
+        "/_up reports {0}".format(STATUS[state]),
         "see the log of the node, and which section its version reads",
         reason="no-effect",
         changed=False,
@@ -244,7 +244,7 @@ def _not_seen(state, wait, observations, facts):
     # type: (str, float, List[Tuple[Any, Observation]], Found) -> FleetError
     return FleetError(
         "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(state, wait, _disagreements(observations)),
-        "/_up says {0}, peers see the flag so, and balancers show the server {1}".format(
+        "/_up reports {0}, peers see the same flag, and balancers show the server {1}".format(
             STATUS[state], "UP" if state == "disabled" else "out"
         ),
         "find out why; the flag {0}. wait is in seconds".format("stays set" if facts["changed"] else "was not touched"),
@@ -273,11 +273,11 @@ def _address(given, params):
 
 def _by_http(params, place, connect):
     # type: (Found, Found, Callable[[Found], Any]) -> Tuple[Any, str, Any]
-    asked = connect(params)
-    name = params["node"] or own_name(asked, params["host"])
+    contact = connect(params)
+    name = params["node"] or own_name(contact, params["host"])
     if name is None:
         raise FleetError(
-            "{0} does not report its Erlang name, and no unique member has this address".format(asked.url),
+            "{0} does not report its Erlang name, and no unique member has this address".format(contact.url),
             "a name, by which its configuration is reached",
             "set node to the name that /_membership shows for it",
             reason="name",
@@ -285,7 +285,7 @@ def _by_http(params, place, connect):
     client = connect(place)
     if params["node"] or params["up"]:
         _check_name(client, name, place["host"])
-    return HttpFlag(asked, name, params["section"]), name, client
+    return HttpFlag(contact, name, params["section"]), name, client
 
 
 def _check_name(client, name, host):
@@ -299,8 +299,8 @@ def _check_name(client, name, host):
         return
     if found not in (None, name):
         raise FleetError(
-            "At {0} answers {1}".format(client.url, found),
-            "{0}, whose maintenance is wanted".format(name),
+            "The node at {0} is {1}".format(client.url, found),
+            "{0}, the node to change".format(name),
             "set up to the address of that node, or correct node",
             reason="name",
         )

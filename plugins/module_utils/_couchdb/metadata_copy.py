@@ -110,7 +110,7 @@ def copy(params, connect, check_mode):
     # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
     """Return the result of couchdb_metadata."""
 
-    def copy_one(one, _tell):
+    def copy_one(one, _report):
         # type: (Dict[str, Any], Any) -> Dict[str, Any]
         baseline = one["baselines"].get(one["database"])
         return MetadataCopy(connect(one["source"]), connect(one["target"]), pair.databases(one), baseline).run(check_mode)

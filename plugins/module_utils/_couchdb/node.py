@@ -46,7 +46,7 @@ def _addresses(member, resolve):
 
 def read_flags(client, name):
     # type: (Client, str) -> Dict[str, Optional[str]]
-    """The key maintenance_mode in each section, None where it is not set."""
+    """Return the key maintenance_mode in each section, None where it is not set."""
     return {section: client.config(name, section, KEY) for section in SECTIONS}
 
 
@@ -85,9 +85,9 @@ def _of_name(client, name, gather):
     # type: (Client, Optional[str], List[str]) -> Dict[str, Any]
     """Read the parts that need the Erlang name."""
     found = {"name": name}  # type: Dict[str, Any]
-    asked = name if client.api() >= NODE_API else None
+    subject = name if client.api() >= NODE_API else None
     if "maintenance" in gather:
-        found["maintenance"] = read_flags(client, asked) if asked else None
+        found["maintenance"] = read_flags(client, subject) if subject else None
     if "replication" in gather:
-        found["internal_replication_jobs"] = client.system(asked)["internal_replication_jobs"] if asked else None
+        found["internal_replication_jobs"] = client.system(subject)["internal_replication_jobs"] if subject else None
     return found

@@ -23,7 +23,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 STATUS = {"enabled": "maintenance_mode", "disabled": "ok", "nolb": "nolb"}
-"""What /_up says in each state."""
+"""What /_up reports in each state."""
 
 FLAGGED = ("maintenance_mode", "nolb")
 FLAG_VALUES = ("true", "nolb")
@@ -53,10 +53,10 @@ class Node(object):
         # type: () -> Found
         return self._client.up()
 
-    def look(self, state, _section):
+    def observe(self, state, _section):
         # type: (str, Optional[str]) -> Observation
         status = self.up()["status"]
-        return Observation(status == STATUS[state], status, "/_up of {0} says {1}".format(self._client.url, status))
+        return Observation(status == STATUS[state], status, "/_up of {0} reports {1}".format(self._client.url, status))
 
     def unreachable(self, error):
         # type: (FleetError) -> Optional[str]
@@ -74,7 +74,7 @@ class Peer(object):
         self._name = name
         self._address = {"host": host, "port": port}
 
-    def look(self, state, section):
+    def observe(self, state, section):
         # type: (str, Optional[str]) -> Observation
         flag = read_flags(self._client, self._name)
         values = [flag[name] for name in SECTIONS if section in (None, name)]
@@ -103,11 +103,11 @@ class Balancer(object):
         self._choose = choose
         self._read = read
 
-    def look(self, state, _section):
+    def observe(self, state, _section):
         # type: (str, Optional[str]) -> Observation
         row = self._choose(haproxy.servers(self._read(self._params), self._backend))
         words = "{0} shows {1}".format(self._params["url"], haproxy.describe(row))
-        if state != "disabled" and not haproxy.asks(row):
+        if state != "disabled" and not haproxy.has_http_check(row):
             raise FleetError(
                 "{0}: it has no HTTP health check, and would keep sending requests in maintenance mode".format(words),
                 "a check of /_up",

@@ -20,7 +20,7 @@ try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
-    Tell = Callable[[Found], Any]
+    Report = Callable[[Found], Any]
     """Receives the progress every few seconds."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -67,11 +67,11 @@ def silent(_progress):
     """Discard the progress."""
 
 
-def for_each(params, answer, tell=silent):
-    # type: (Found, Callable[[Found, Tell], Found], Tell) -> Found
+def for_each(params, answer, report=silent):
+    # type: (Found, Callable[[Found, Report], Found], Report) -> Found
     """Return answer's result for one database, or for each of several. A few failures do not stop the others."""
     if params["databases"] is None:
-        return answer(params, tell)
+        return answer(params, report)
     names = sorted(set(params["databases"]))
     results, failed, running = {}, [], {}  # type: Found, List[str], Found
 
@@ -87,7 +87,7 @@ def for_each(params, answer, tell=silent):
             failed.append(name)
         del running[name]
 
-    _run_parallel(names, params["parallel"], run_one, lambda: tell(_progress(names, results, running)))
+    _run_parallel(names, params["parallel"], run_one, lambda: report(_progress(names, results, running)))
     if failed:
         raise _failure(sorted(failed), results, names)
     # Ansible displays only top-level warnings.
@@ -95,16 +95,16 @@ def for_each(params, answer, tell=silent):
     return {"changed": any(found.get("changed") for found in results.values()), "databases": results, "warnings": warnings}
 
 
-def _run_parallel(names, parallel, work, tell):
+def _run_parallel(names, parallel, work, report):
     # type: (List[str], int, Callable[[str], None], Callable[[], Any]) -> None
-    """Run work for each name. An exception from tell aborts it."""
+    """Run work for each name. An exception from report aborts it."""
     pool = ThreadPool(max(1, min(parallel, len(names))))
     try:
         working = pool.map_async(work, names, chunksize=1)
         while not working.ready():
             working.wait(PROGRESS_INTERVAL)
             if not working.ready():
-                tell()
+                report()
         working.get()
     finally:
         pool.terminate()

@@ -197,19 +197,19 @@ class Replication(object):
         self._prepare(check_mode)
         return self._begin(check_mode)
 
-    def complete(self, check_mode, poller, tell):
-        # type: (bool, Poller, pair.Tell) -> Found
+    def complete(self, check_mode, poller, report):
+        # type: (bool, Poller, pair.Report) -> Found
         """Wait until the target has what the source had at this call, except for rejected documents."""
         try:
-            result = self._catch_up(check_mode, poller, tell)
+            result = self._catch_up(check_mode, poller, report)
         finally:
             restored = self._restore_validation(check_mode)
         is_users = self._databases[1] == USERS and not check_mode
         resolved = is_users and users.resolve_auth_conflict(self._source, self._target, *self._databases)
         return dict(result, changed=result["changed"] or restored or resolved)
 
-    def _catch_up(self, check_mode, poller, tell):
-        # type: (bool, Poller, pair.Tell) -> Found
+    def _catch_up(self, check_mode, poller, report):
+        # type: (bool, Poller, pair.Report) -> Found
         found, job = self._find()
         # The starting sequence matters only if the caller names one.
         same = [self._wanted] if "since_seq" in self._wanted else [self._wanted, dict(self._wanted, **_since(found))]
@@ -217,7 +217,7 @@ class Replication(object):
         if job and is_joined:
             if check_mode:
                 return dict(self._status(job), changed=True)
-            job = self._wait(job["doc_id"], poller, tell)
+            job = self._wait(job["doc_id"], poller, report)
         status = self._status(job) if job else {}
         if job and self._is_current(job, status) and ((found and is_joined) or "since_seq" not in self._wanted):
             return dict(status, changed=False)
@@ -228,18 +228,18 @@ class Replication(object):
         if check_mode:
             return self._begin(check_mode)
         is_exempt = validation.exempt(self._source, self._target, self._databases, self._params["target"]["username"])
-        status = self._run(poller, tell)
+        status = self._run(poller, report)
         # The server reloads validation functions asynchronously, so the first batch can still have met the old ones.
         # Without an earlier document, only a second job separates new rejections from those in the checkpoint.
         if status["doc_write_failures"] and (long_ids.copy(self._source, self._target, self._databases) or is_exempt or not found):
             self._wanted.setdefault("since_seq", 0)
-            status = self._run(poller, tell)
+            status = self._run(poller, report)
         return dict(status, changed=True)
 
-    def _run(self, poller, tell):
-        # type: (Poller, pair.Tell) -> Found
+    def _run(self, poller, report):
+        # type: (Poller, pair.Report) -> Found
         self._start()
-        return self._status(self._wait(self._wanted["_id"], poller, tell))
+        return self._status(self._wait(self._wanted["_id"], poller, report))
 
     def _restore_validation(self, check_mode):
         # type: (bool) -> bool
@@ -258,8 +258,8 @@ class Replication(object):
         is_completed = job["state"] == "completed" and not self._is_obsolete(job)
         return is_completed and status["changes_pending"] == 0 and not status["doc_write_failures"]
 
-    def _wait(self, name, poller, tell):
-        # type: (str, Poller, pair.Tell) -> Found
+    def _wait(self, name, poller, report):
+        # type: (str, Poller, pair.Report) -> Found
         poller.reset()
         searched = name != self._wanted["_id"]
         while True:
@@ -267,7 +267,7 @@ class Replication(object):
             if job["state"] == "completed":
                 return job
             info = job.get("info") or {}
-            tell({"docs_read": info.get("docs_read") or 0, "state": job["state"]})
+            report({"docs_read": info.get("docs_read") or 0, "state": job["state"]})
             keep_waiting = job["state"] != "failed" and poller.wait(job)
             if not searched and job["state"] in ("running", "crashing") and (poller.idle() >= STALLED or not keep_waiting):
                 searched = True
@@ -435,21 +435,21 @@ def _normalized(url):
     return unquote(url).rstrip("/")
 
 
-def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, tell=pair.silent):
-    # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any], pair.Tell) -> Found
+def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, report=pair.silent):
+    # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any], pair.Report) -> Found
     """Return the result of couchdb_replication."""
     others = JobList()
 
-    def answer(one, tell):
-        # type: (Found, pair.Tell) -> Found
+    def answer(one, report):
+        # type: (Found, pair.Report) -> Found
         if one["state"] == "completed" and one["continuous"]:
             raise FleetError("A continuous job is never completed", "continuous=false", "use state=present", reason="job")
         job = Replication(connect(one["source"]), connect(one["target"]), one, others)
         if one["state"] == "completed":
-            return job.complete(check_mode, Poller(one["limit"], clock, sleep), tell)
+            return job.complete(check_mode, Poller(one["limit"], clock, sleep), report)
         return job.ensure(one["state"], check_mode)
 
-    result = pair.for_each(dict(params, in_use=set(params["in_use"])), answer, tell)
+    result = pair.for_each(dict(params, in_use=set(params["in_use"])), answer, report)
     if params["state"] == "absent" and result["changed"] and not check_mode:
         _compact(connect(params["target"]))
     return result

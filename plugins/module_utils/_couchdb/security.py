@@ -22,7 +22,7 @@ SPEC = pair.spec(10)
 def copy(params, connect, check_mode):
     # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
     """Return the result of couchdb_security."""
-    return pair.for_each(params, lambda one, _tell: _copy(one, connect, check_mode))
+    return pair.for_each(params, lambda one, _report: _copy(one, connect, check_mode))
 
 
 def _copy(params, connect, check_mode):

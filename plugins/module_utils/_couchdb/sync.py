@@ -75,7 +75,7 @@ def is_behind(pair):
 
 def sequence(value):
     # type: (Any) -> int
-    """The number of an update sequence: that of a copy is a number, others are "12-g1AAAA...", or a list that begins with either."""
+    """Return the counter of an update sequence, which is a number, "12-g1AAAA...", or a list that begins with either."""
     if isinstance(value, list) and value:
         return sequence(value[0])
     try:
@@ -97,7 +97,7 @@ class Node(object):
         self.name = name  # type: Any
         self.cloudant = False
 
-    def look(self):
+    def observe(self):
         # type: () -> Found
         """Return the node's state for member_problems."""
         found = read_node(self.client, self._host, GATHER)
@@ -116,7 +116,7 @@ class Node(object):
 
     def maps(self):
         # type: () -> Dict[str, Found]
-        """By database and range: the name of the shard, and who holds copies of it."""
+        """Return the shard name and replica nodes, by database and range."""
         return {self._database(name): shards for name, shards in self.client.shard_maps().items()}
 
     def _database(self, name):
@@ -131,8 +131,8 @@ class Node(object):
             return None
         if not found.get("uuid") or "update_seq" not in found:
             raise FleetError(
-                "{0} does not report uuid and update_seq of its copy {1}".format(self.name, shard),
-                "the node-local answer of CouchDB 2.0 or later",
+                "{0} does not report uuid and update_seq of its replica {1}".format(self.name, shard),
+                "the node-local response of CouchDB 2.0 or later",
                 "check port and node_local_port",
                 reason="server",
             )
@@ -141,7 +141,7 @@ class Node(object):
 
     def checkpoints(self, shard):
         # type: (str) -> List[Found]
-        """The entries of the histories in the checkpoints of its own copy of a shard."""
+        """Return the checkpoint history of the node's replica."""
         found = []  # type: List[Found]
         for document in self._ask(self.client.shard_checkpoints, shard) or []:
             history = document.get("history") or {}
@@ -154,11 +154,11 @@ class Node(object):
         found = self._ask(self.client.shard_last_seq, shard)
         return None if found is None else sequence(found)
 
-    def _ask(self, question, shard):
+    def _ask(self, query, shard):
         # type: (Callable[[Any, str], Any], str) -> Any
         """Return None if the replica is missing, as after its database was deleted."""
         try:
-            return question(self.name, shard)
+            return query(self.name, shard)
         except FleetError as error:
             if error.facts.get("reason") != "not-found":
                 raise
@@ -221,7 +221,7 @@ class Observer(object):
         self._first_maps = None  # type: Optional[List[Dict[str, Found]]]
         self._started = set()  # type: Set[str]
 
-    def look(self):
+    def observe(self):
         # type: () -> Observation
         jobs = self._members()
         maps = self._maps()
@@ -267,8 +267,8 @@ class Observer(object):
 
     def _members(self):
         # type: () -> Dict[str, Optional[int]]
-        """The jobs of internal replication by node, if all members are there."""
-        found = self._each(lambda node: node.look(), self._nodes)
+        """Return the internal replication jobs by node. Fail if a member is missing."""
+        found = self._each(lambda node: node.observe(), self._nodes)
         problems = [problem for problem in member_problems(found, None) if not self._is_expected(problem)]
         if problems:
             raise FleetError(
@@ -294,7 +294,7 @@ class Observer(object):
 
     def _ranges(self, maps):
         # type: (Dict[str, Found]) -> List[Range]
-        """The ranges whose copies are to be compared."""
+        """Return the ranges to compare."""
         missing = sorted(set(self._databases or []) - set(maps))
         if missing:
             raise FleetError(
@@ -318,10 +318,10 @@ class Observer(object):
             "{0} of {1} has {2}".format(
                 part.bounds,
                 to_native(part.database),
-                "copies on {0}, no member of the cluster".format(", ".join(strangers)) if strangers else "no copies",
+                "replicas on {0}, outside the cluster".format(", ".join(strangers)) if strangers else "no copies",
             ),
-            "copies on members",
-            "bring back the member under its former name, or change the map of the shards first",
+            "replicas on members",
+            "restore the member under its former name, or update the shard map first",
             reason="shards",
         )
 
@@ -332,21 +332,21 @@ class Observer(object):
                 ", one of them on {0}".format(self._subject) if self._subject else ""
             ),
             "at least one pair of replicas",
-            "leave out the comparison for a cluster of one node; else see whether the node has lost its name or its shards",
+            "skip the comparison on a single node; otherwise check whether the node has lost its name or its shards",
             reason="shards",
         )
 
-    def _ask(self, places, question):
+    def _ask(self, places, query):
         # type: (Iterable[Tuple[str, str]], Callable[[Node, str], Any]) -> Dict[Tuple[str, str], Any]
-        """The answers by place, which is a node and a shard. All nodes are asked at the same time."""
+        """Query all nodes in parallel, and return the responses by (node, shard)."""
         shards = {}  # type: Dict[str, List[str]]
         for name, shard in places:
             shards.setdefault(name, []).append(shard)
-        asked = [node for node in self._nodes if node.name in shards]
-        answers = self._each(lambda node: [question(node, shard) for shard in shards[node.name]], asked)
+        holders = [node for node in self._nodes if node.name in shards]
+        responses = self._each(lambda node: [query(node, shard) for shard in shards[node.name]], holders)
         return {
             (node.name, shard): answer
-            for node, found in zip(asked, answers)
+            for node, found in zip(holders, responses)
             for shard, answer in zip(shards[node.name], found)
         }
 
@@ -360,7 +360,7 @@ class Observer(object):
 
     def _ends(self, part):
         # type: (Range) -> List[Tuple[str, str]]
-        """The ordered pairs of nodes to compare in a range."""
+        """Return the ordered pairs of nodes to compare in a range."""
         return [
             (source, target)
             for source in part.nodes
@@ -384,9 +384,9 @@ class Observer(object):
         unknown = {
             (pair.source, pair.part.shard, pair.wanted) for pair in pairs if is_behind(pair) and pair.at is not None
         } - set(self._last)
-        answers = self._ask({place[:2] for place in unknown}, Node.last_seq)
+        responses = self._ask({place[:2] for place in unknown}, Node.last_seq)
         for name, shard, noted in unknown:
-            last = answers[name, shard]
+            last = responses[name, shard]
             self._last[name, shard, noted] = noted if last is None else min(noted, last)
         return [
             pair._replace(wanted=self._last.get((pair.source, pair.part.shard, pair.wanted), pair.wanted)) for pair in pairs
@@ -409,7 +409,7 @@ def _reached(entries, source, target):
 
 def _differing(maps):
     # type: (List[Dict[str, Found]]) -> List[str]
-    """The databases of which not all nodes have the same map."""
+    """Return the databases whose shard maps differ between nodes."""
     known = {database for found in maps for database in found}
     return sorted(database for database in known if any(found.get(database) != maps[0].get(database) for found in maps))
 
@@ -420,7 +420,7 @@ def watch(observer, limit, interval, clock, sleep):
     deadline = clock() + limit
     while True:
         begun = clock()
-        found = observer.look()
+        found = observer.observe()
         pause = max(interval, REST * (clock() - begun))
         if found.in_sync or clock() >= deadline:
             return found

@@ -55,7 +55,7 @@ class Transport(object):
 
     def ask(self, method, url, body=None, anonymous=False, headers=None, stream=False):
         # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Answer
-        """The answer, whatever its status. body is sent as JSON. stream: if it is 200, the body is left to be read piece by piece."""
+        """Send body as JSON and return the response of any status. With stream, a successful body is a file object."""
         with http_session.request_errors(self._url, SERVER):
             if anonymous or not self._needs_login():
                 return self._send(self._anonymous if anonymous else self._session, method, url, body, headers, stream)
@@ -73,7 +73,7 @@ class Transport(object):
 
     def _log_in(self):
         # type: () -> None
-        """The session keeps the cookie of the answer."""
+        """Log in. The session stores the cookie."""
         body = {"name": self._params["username"], "password": self._params["password"] or ""}
         answer = self._send(self._session, "POST", self._url + "/_session", body)
         if answer.code != 200:
@@ -119,7 +119,7 @@ class Transport(object):
 def http_error(url, request, answer):
     # type: (str, str, Answer) -> FleetError
     error, words = _error(answer.text)
-    found = "{0} answers {1} to {2}: {3}".format(url, answer.code, request, words)
+    found = "{0} returned {1} for {2}: {3}".format(url, answer.code, request, words)
     if answer.code in (401, 403):
         expected, remedy = "the right of a server administrator", "set username and password to those of one"
         return FleetError(found, expected, remedy, reason="credentials", http_status=answer.code)
@@ -130,7 +130,7 @@ def http_error(url, request, answer):
         remedy = "check the name; /_membership lists nodes, /_all_dbs databases"
         return FleetError(found, "something that exists", remedy, reason="not-found", http_status=answer.code)
     remedy = "see the log of the server, and check that host and port are those of a node"
-    return FleetError(found, "an answer", remedy, reason="server", http_status=answer.code)
+    return FleetError(found, "a successful response", remedy, reason="server", http_status=answer.code)
 
 
 def _error(text):

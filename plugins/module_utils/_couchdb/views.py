@@ -30,14 +30,14 @@ PAUSE = 2.0
 class Views(object):
     """The views of one database. limit is how many seconds a build may make no progress."""
 
-    def __init__(self, client, database, limit, clock, sleep, tell):
-        # type: (Any, str, float, Callable[[], float], Callable[[float], Any], pair.Tell) -> None
+    def __init__(self, client, database, limit, clock, sleep, report):
+        # type: (Any, str, float, Callable[[], float], Callable[[float], Any], pair.Report) -> None
         self._client = client
         self._database = database
         self._limit = limit
         self._clock = clock
         self._sleep = sleep
-        self._tell = tell
+        self._report = report
 
     def build(self, check_mode):
         # type: (bool) -> Dict[str, Any]
@@ -79,16 +79,16 @@ class Views(object):
                     seen, since = left, self._clock()
                 if self._clock() - since >= self._limit:
                     raise error
-            self._tell({"design": index.design, "left": seen})
+            self._report({"design": index.design, "left": seen})
             self._sleep(PAUSE)
 
 
-def build(params, connect, check_mode, clock, sleep, tell):
-    # type: (Dict[str, Any], Callable[[Any], Any], bool, Callable[[], float], Callable[[float], Any], pair.Tell) -> Dict[str, Any]
+def build(params, connect, check_mode, clock, sleep, report):
+    # type: (Dict[str, Any], Callable[[Any], Any], bool, Callable[[], float], Callable[[float], Any], pair.Report) -> Dict[str, Any]
     """Return the result of couchdb_views."""
 
-    def build_one(one, tell):
-        # type: (Dict[str, Any], pair.Tell) -> Dict[str, Any]
-        return Views(connect(one), one["database"], one["limit"], clock, sleep, tell).build(check_mode)
+    def build_one(one, report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        return Views(connect(one), one["database"], one["limit"], clock, sleep, report).build(check_mode)
 
-    return pair.for_each(params, build_one, tell)
+    return pair.for_each(params, build_one, report)

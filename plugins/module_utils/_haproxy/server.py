@@ -12,12 +12,12 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import (
-    ask_page,
-    ask_socket,
     describe,
     is_up,
     match,
+    query_socket,
     read,
+    request_page,
     servers,
     shown,
 )
@@ -35,7 +35,7 @@ PAUSE = 1.0
 
 def state_of(row):
     # type: (Row) -> Optional[str]
-    """The state of a server; None for one that is DOWN or NOLB, which HAProxy shows alike whether it is drained or not."""
+    """Return the state of a server; None for one that is DOWN or NOLB, which HAProxy shows alike whether it is drained or not."""
     for begin, state in (("MAINT", "maint"), ("DRAIN", "drain"), ("UP", "ready"), ("no check", "ready")):
         if row["status"].startswith(begin):
             return state
@@ -44,7 +44,7 @@ def state_of(row):
 
 def ensure(params, check_mode, clock, sleep):
     # type: (Dict[str, Any], bool, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-    """What haproxy_server returns."""
+    """Return the result of haproxy_server."""
     row, others = _look(params)
     former = state_of(row)
     changed = former != params["state"]
@@ -57,7 +57,7 @@ def ensure(params, check_mode, clock, sleep):
 
 def _look(params):
     # type: (Dict[str, Any]) -> Tuple[Row, List[Row]]
-    """The server, and the others of its backend."""
+    """Return the server, and the others of its backend."""
     rows = servers(read(params), params["backend"])
     row = match(rows, params["server"][0], names=params["server"][1:])
     return row, [one for one in rows if one is not row]
@@ -67,25 +67,25 @@ def _by_socket(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
     """A command without a state changes nothing, but still checks the permission."""
     state = "" if check_mode else params["state"]
-    said = ask_socket(params, "set server {0}/{1} state {2}".format(params["backend"], name, state)).strip()
-    if "ermission denied" in said:
+    reply = query_socket(params, "set server {0}/{1} state {2}".format(params["backend"], name, state)).strip()
+    if "ermission denied" in reply:
         raise _denied(params["socket"], "a 'stats socket' with 'level admin'")
-    if said and not check_mode:
-        raise _refused(params["socket"], said)
+    if reply and not check_mode:
+        raise _refused(params["socket"], reply)
 
 
 def _by_page(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
     """Only administrators see the form. The redirect's location holds the result."""
     if check_mode:
-        said = "DONE" if "<select name=action>" in ask_page(params).text else "DENY"
+        reply = "DONE" if "<select name=action>" in request_page(params).text else "DENY"
     else:
-        answer = ask_page(params, fields={"s": name, "b": params["backend"], "action": params["state"]})
-        said = "".join(re.findall(r";st=(\w+)", answer.headers.get("Location", "")))
-    if said == "DENY":
+        answer = request_page(params, fields={"s": name, "b": params["backend"], "action": params["state"]})
+        reply = "".join(re.findall(r";st=(\w+)", answer.headers.get("Location", "")))
+    if reply == "DENY":
         raise _denied(params["url"], "'stats admin' in haproxy.cfg, with a condition that this host and user meet")
-    if said != "DONE":
-        raise _refused(params["url"], said)
+    if reply != "DONE":
+        raise _refused(params["url"], reply)
 
 
 def _denied(where, expected):
@@ -93,12 +93,12 @@ def _denied(where, expected):
     return FleetError("{0} does not allow changes".format(where), expected, "add it to haproxy.cfg, and reload HAProxy", reason="denied")
 
 
-def _refused(where, said):
+def _refused(where, reply):
     # type: (str, str) -> FleetError
     return FleetError(
-        "{0} did not set the state: {1}".format(where, said or "it gave no reason"),
-        "a server and a backend whose names are there once",
-        "look for names that are there twice in haproxy.cfg",
+        "{0} did not set the state: {1}".format(where, reply or "it gave no reason"),
+        "unique server and backend names",
+        "remove duplicate names from haproxy.cfg",
         reason="refused",
     )
 
@@ -111,14 +111,14 @@ def _verify(params, clock, sleep):
     while True:
         row, others = _look(params)
         if state_of(row) != wanted and (state_of(row) or wanted == "maint"):
-            raise _unlike(row, wanted, "see what else keeps it so in haproxy.cfg, such as 'track'", "state")
+            raise _unlike(row, wanted, "check haproxy.cfg for overriding settings, such as 'track'", "state")
         if is_up(row) if wanted == "ready" else not row["scur"]:
             return row, others
         if clock() >= deadline:
             break
         sleep(PAUSE)
     if wanted == "ready" and params["wait"]:
-        raise _unlike(row, "UP after {0} seconds".format(params["wait"]), "see why its check fails; its state is ready", "down")
+        raise _unlike(row, "UP after {0} seconds".format(params["wait"]), "fix its health check; its state is ready", "down")
     return row, others
 
 

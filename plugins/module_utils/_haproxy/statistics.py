@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks an HAProxy by its statistics page or its socket, and says which servers take requests."""
+"""Read HAProxy's server states from its statistics page or socket."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -69,19 +69,19 @@ def spec(**options):
 
 def read(params):
     # type: (Dict[str, Any]) -> List[Row]
-    """The rows of the page at url or behind the socket."""
+    """Return the rows of the page at url or behind the socket."""
     if params["socket"]:
-        return parse(ask_socket(params, "show stat"), params["socket"])
-    return parse(to_native(ask_page(params, ";csv").content, errors="surrogate_or_replace"), params["url"])
+        return parse(query_socket(params, "show stat"), params["socket"])
+    return parse(to_native(request_page(params, ";csv").content, errors="surrogate_or_replace"), params["url"])
 
 
 def parse(text, source="HAProxy"):
     # type: (str, str) -> List[Row]
-    """The rows by column name: numbers as numbers, empty as None. Columns that a release does not have are missing."""
+    """Parse the CSV into rows by column name. Empty fields are None, and the columns depend on the version."""
     text = to_native(text)
     if not text.startswith(FIRST_COLUMNS):
         raise FleetError(
-            "{0} answers with {1!r}".format(source, text[:40]),
+            "{0} returned {1!r}".format(source, text[:40]),
             "the statistics of HAProxy as CSV, which begin with {0!r}".format(FIRST_COLUMNS),
             "check that the URL is the one of 'stats uri' in haproxy.cfg, or the path the one of 'stats socket'",
             reason="server",
@@ -90,7 +90,7 @@ def parse(text, source="HAProxy"):
     columns = lines[0]
     if any(len(line) != len(columns) for line in lines):
         raise FleetError(
-            "The statistics of {0} are cut off".format(source),
+            "The statistics of {0} are truncated".format(source),
             "{0} columns in each line".format(len(columns)),
             "read them again",
             reason="server",
@@ -117,7 +117,7 @@ def backends(rows):
 
 def servers(rows, backend):
     # type: (List[Row], str) -> List[Row]
-    """The rows of the servers of a backend, which has to exist."""
+    """Return the rows of the servers of a backend, which has to exist."""
     known = sorted(row["pxname"] for row in backends(rows))
     if backend not in known:
         raise FleetError(
@@ -141,7 +141,7 @@ def is_up(row):
     return row["status"] in ("UP", "no check") and not is_out(row)
 
 
-def asks(row):
+def has_http_check(row):
     # type: (Row) -> bool
     """Return whether the server has an HTTP health check. L4 and L6 checks only see an open port."""
     return row["status"] != "no check" and not (row.get("check_status") or "").startswith(("L4OK", "L6OK"))
@@ -149,7 +149,7 @@ def asks(row):
 
 def describe(row):
     # type: (Row) -> str
-    """What a person sees of a server: "couchdb1 (10.0.0.1:5984) DOWN L7STS/404"."""
+    """Describe a server: "couchdb1 (10.0.0.1:5984) DOWN L7STS/404"."""
     address = " ({0})".format(row["addr"]) if row.get("addr") else ""
     check = "/".join(str(row[name]) for name in ("check_status", "check_code") if row.get(name) is not None)
     weight = "weight 0" if row["weight"] == 0 else ""
@@ -158,7 +158,7 @@ def describe(row):
 
 def resolve(host):
     # type: (str) -> List[str]
-    """The addresses of a name; none where it has none."""
+    """Resolve a name, or return no addresses."""
     try:
         return [str(found[4][0]) for found in socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)]
     except socket.error:
@@ -167,7 +167,7 @@ def resolve(host):
 
 def match(rows, host, port=None, names=(), resolve=resolve):
     # type: (List[Row], str, Optional[int], Iterable[str], Callable[[str], List[str]]) -> Row
-    """The one of these servers that is the node: by its address, else by a name (host, its first label, or one of names).
+    """Find the node's server by its address, else by a name (host, its first label, or one of names).
 
     HAProxy shows addresses since 1.7, on a page with "stats show-legends" and by a socket of level operator or admin.
     """
@@ -198,7 +198,7 @@ def _at(rows, hosts, port):
 
 def overview(rows, backend=None):
     # type: (List[Row], Optional[str]) -> Dict[str, Any]
-    """What haproxy_info returns."""
+    """Return the result of haproxy_info."""
     names = [backend] if backend else [row["pxname"] for row in backends(rows)]
     return {
         "backends": [_pool(rows, name) for name in names],
@@ -245,7 +245,7 @@ def shown(row):
     }
 
 
-def ask_socket(params, command):
+def query_socket(params, command):
     # type: (Dict[str, Any], str) -> str
     """Send a command and return the response."""
     path = params["socket"]
@@ -257,7 +257,7 @@ def ask_socket(params, command):
         return to_native(b"".join(iter(lambda: connection.recv(65536), b"")), errors="surrogate_or_replace")
     except EnvironmentError as error:
         raise FleetError(
-            "The socket {0} does not answer: {1}".format(path, error),
+            "The socket {0} does not respond: {1}".format(path, error),
             "a 'stats socket' of HAProxy",
             "check the path, that HAProxy runs, and that the user of the task may use the socket",
             reason="unreachable",
@@ -266,18 +266,18 @@ def ask_socket(params, command):
         connection.close()
 
 
-def ask_page(params, ending="", fields=None):
+def request_page(params, ending="", fields=None):
     # type: (Dict[str, Any], str, Optional[Dict[str, str]]) -> Any
-    """The page, as CSV with the ending ";csv", or the redirect with which it answers to the fields of its form.
+    """Request the page (as CSV with the ending ";csv"), or submit its form and return the redirect.
 
     It is named in messages as it was given; a user or password can be no part of it.
     """
     url = params["url"]
     if not re.match(r"https?://[^/@]+(/|$)", url):
         raise FleetError(
-            "The url is not that of a page, or holds a user",
+            "The url is not an HTTP URL, or contains credentials",
             "http://HOST:PORT/PATH or https://HOST:PORT/PATH",
-            "correct url; user and password have options of their own",
+            "correct url; use the options username and password",
             reason="server",
         )
     with contextlib.closing(http_session.new_session()) as session, http_session.request_errors(url, "the statistics page of HAProxy"):
@@ -300,13 +300,13 @@ def _rejected(url, status, with_user):
     # type: (str, int, bool) -> FleetError
     if status in (401, 403):
         return FleetError(
-            "{0} {1}".format(url, "refuses the user or password" if with_user else "asks for a user and password"),
+            "{0} {1}".format(url, "refuses the user or password" if with_user else "requires a user and password"),
             "those of 'stats auth' in haproxy.cfg",
             "set username and password",
             reason="credentials",
         )
     return FleetError(
-        "{0} answers with status {1}".format(url, status),
+        "{0} returned status {1}".format(url, status),
         "the statistics page of HAProxy",
         "check that the URL is the one of 'stats uri' in haproxy.cfg",
         reason="server",

@@ -43,19 +43,19 @@ def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject:
     before = {recording["name"]: recording for recording in earlier}
     if before.keys() != {recording["name"] for recording in later}:
         raise FleetError(
-            f"Recorded were {_names(earlier)}, and later {_names(later)}",
+            f"The members changed from {_names(earlier)} to {_names(later)}",
             "the same nodes twice",
-            "see whether a node changed its name, and record all members again",
+            "check whether a node changed its name, and record all members again",
             reason="members",
         )
     clients = [RecordedClient(dict(before[recording["name"]])) for recording in later]
     observer = Observer(
         [Node(client, now["host"], now["port"]) for client, now in zip(clients, later, strict=True)], _each, subject
     )
-    observer.look()
+    observer.observe()
     for client, now in zip(clients, later, strict=True):
         client.recording = dict(now)
-    return observer.look().describe()
+    return observer.observe().describe()
 
 
 def _recordings(results: Results) -> list[Recording]:

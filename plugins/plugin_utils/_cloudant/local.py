@@ -13,9 +13,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"
@@ -54,13 +52,13 @@ def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
 
 def of_servers(pages: Sequence[Facts], names: Sequence[str]) -> list[Finding]:
     """Return findings for balancers that do not show the node as UP."""
-    told = [not_shown(page, names, "disabled") for page in pages if "backends" in page]
-    return [_of_server(text) for text in told if text]
+    errors = [not_shown(page, names, "disabled") for page in pages if "backends" in page]
+    return [_of_server(text) for text in errors if text]
 
 
 def _of_server(text: str) -> Finding:
     message, _do, remedy = text.partition(". What to do: ")
-    return finding("balancer-server", "error", message, remedy or "see why its check fails, or enable it there")
+    return finding("balancer-server", "error", message, remedy or "fix its health check, or enable it there")
 
 
 def _host(address: str | None) -> str | None:
@@ -78,9 +76,9 @@ def of_traffic(before: Sequence[Facts], after: Sequence[Facts], is_off: bool) ->
                 "take the applications off the cluster, or go to a new cluster; then set cloudant_db_traffic_is_off=true",
             )
         ]
-    looks = list(zip(before, after, strict=True))
-    seen = [(old, new) for old, new in looks if "backends" in old and "backends" in new]
-    unseen = [_unseen(new) for old, new in looks if (old, new) not in seen]
+    readings = list(zip(before, after, strict=True))
+    seen = [(old, new) for old, new in readings if "backends" in old and "backends" in new]
+    unseen = [_unseen(new) for old, new in readings if (old, new) not in seen]
     return unseen + [
         _busy(new, _requests(new) - _requests(old)) for old, new in seen if _requests(new) > _requests(old)
     ]
@@ -95,7 +93,7 @@ def _unseen(page: Facts) -> Finding:
         "traffic-unseen",
         "error",
         f"{page['item']['stats_url']} is unreachable, so traffic cannot be checked",
-        "see that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
+        "check that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
     )
 
 
@@ -115,7 +113,7 @@ def of_installer(offer: Facts, package: Facts, system: Facts) -> list[Finding]:
             finding(
                 "package-product",
                 "error",
-                f"Cloudant Local comes with an installer of its own, and what was given is {offer.get('name') or 'nothing'}",
+                f"Cloudant Local needs its installer, but fleet_package is {offer.get('name') or 'nothing'}",
                 "give the installer of the target (cloudant-1.1.0-....bin) as file or url in fleet_package",
             )
         ]
@@ -127,7 +125,7 @@ def of_installer(offer: Facts, package: Facts, system: Facts) -> list[Finding]:
                 "blocker",
                 f"The installer is made for {offer['system']}, and the node is {_system(system)}. It is run only when the old version is"
                 " gone",
-                "give the one for the node's system, or put package-system into fleet_accept if IBM names that one so",
+                "use the installer for the node's system, or add package-system to fleet_accept if it is compatible",
             )
         )
     if not (offer.get("checksum_verified") or (isinstance(package, Mapping) and package.get("sha256"))):

@@ -12,13 +12,13 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import package_manager
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import PORT
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import PORT, DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 NODE_LOCAL_PORT = 5986
 LEFT_BESIDE = (*package_manager.LEFT_BESIDE, ".dpkg-tmp", ".dbfleet-new")
-OF_THE_RELEASE = ("default.", "nouveau.yaml")
+PACKAGED_FILES = ("default.", "nouveau.yaml")
 """Prefixes of the files that an upgrade replaces. User settings belong in local.ini and local.d."""
 
 
@@ -31,11 +31,11 @@ def effective_settings(files: Sequence[Facts]) -> dict[tuple[str, str], str]:
     return config.chain((one["content"] for one in files), any(one.get("first_wins") for one in files))
 
 
-def of_configuration(node: Facts, files: Sequence[Facts], holds: Facts, etc: str) -> list[Finding]:
+def of_configuration(node: DbNode, files: Sequence[Facts], holds: Facts, etc: str) -> list[Finding]:
     """Return findings for the ini files and for a result of cloudant_copies_info (holds)."""
     found = []
     uuid = setting(files, "couchdb", "uuid")  # default.ini has an empty one
-    reported = node["server"]["uuid"]  # the clustered port reports none before 2.3
+    reported = (node["server"] or {}).get("uuid")  # the clustered port reports none before 2.3
     if uuid and reported and uuid != reported:
         found.append(
             finding(
@@ -69,7 +69,7 @@ def of_configuration(node: Facts, files: Sequence[Facts], holds: Facts, etc: str
 
 def of_defaults(result: Facts, etc: str) -> list[Finding]:
     """Return a finding for edited default files, given the output of dpkg --verify or rpm --verify."""
-    own = tuple(f"{etc.rstrip('/')}/{name}" for name in OF_THE_RELEASE)
+    own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED_FILES)
     changed = [line.split()[-1] for line in str(result.get("stdout") or "").splitlines() if line[2:3] == "5"]
     lost = [path for path in changed if path.startswith(own)]
     if not lost:
@@ -88,7 +88,7 @@ def own_files(paths: Sequence[str], etc: str) -> list[str]:
     """Return the user's files: neither packaged defaults nor leftovers of dpkg and rpm."""
     relative = [(path, path[len(etc.rstrip("/")) + 1 :]) for path in paths]
     return sorted(
-        path for path, name in relative if not name.startswith(OF_THE_RELEASE) and not name.endswith(LEFT_BESIDE)
+        path for path, name in relative if not name.startswith(PACKAGED_FILES) and not name.endswith(LEFT_BESIDE)
     )
 
 

@@ -11,11 +11,35 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts, swap_id, unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Change,
+    Facts,
+    NodeInfo,
+    NodeSummary,
+    Recovery,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
 PORT = 5984
 SWAP_ID = swap_id("couchdb")
+
+
+class DbNode(NodeInfo):
+    """The fact cloudant_db_node."""
+
+    product: str
+    server: Facts | None  # the result of cloudant_node_info; None if it failed
+    api: Facts  # reason and message of that failure
+    running: str
+    version: str  # from before an interrupted change
+    resume: Facts  # the maintenance record of that change, or {}
+    name: str  # the Erlang name
+    hosts: list[str]  # the cluster's inventory names, this node first
+    nodes: list[Facts]  # their addresses
+
+
+class CloudantChange(Change):
+    one_way: bool  # the old version is uninstalled
 
 
 def addresses(
@@ -41,37 +65,37 @@ def _named(name: str | None) -> dict[str, str]:
 
 
 def looked_at(
-    look: NodeInfo, answer: Facts, note: Facts, names: Sequence[str], nodes: Sequence[Facts], product: str
-) -> dict[str, Any]:
+    info: NodeInfo, response: Facts, note: Facts, names: Sequence[str], nodes: Sequence[Facts], product: str
+) -> DbNode:
     """Combine the results of node_info and cloudant_node_info with the maintenance record (note).
 
     names and nodes are the cluster's hosts and addresses, this node first.
     An unfinished change resumes from its original version, whichever version is running.
     """
-    asked = dict(answer) if "version" in answer else None
-    running = asked["version"] if asked else canonical(look["package"].get("upstream") or "")
-    under_way = dict(note) or _unfinished(look)
+    server = dict(response) if "version" in response else None
+    running = server["version"] if server else canonical(info["package"].get("upstream") or "")
+    resuming = dict(note) or _unfinished(info)
     return {
-        **look,
+        **info,
         "product": product,
-        "server": asked,
-        "api": {"reason": answer.get("reason"), "message": answer.get("msg") or "no response"},
+        "server": server,
+        "api": {"reason": response.get("reason"), "message": response.get("msg") or "no response"},
         "running": running,
-        "resume": under_way,
-        "name": (asked or {}).get("name") or under_way.get("node") or nodes[0].get("name") or "",
+        "resume": resuming,
+        "name": (server or {}).get("name") or resuming.get("node") or nodes[0].get("name") or "",
         "hosts": list(names),
         "nodes": list(nodes),
-        "version": under_way["from"] if under_way else running,
+        "version": resuming["from"] if resuming else running,
     }
 
 
-def _unfinished(look: NodeInfo) -> dict[str, Any]:
+def _unfinished(info: NodeInfo) -> dict[str, Any]:
     """Return {id, from, to} of an unfinished swap, or {}."""
-    swap = unfinished(look, SWAP_ID)
+    swap = unfinished(info, SWAP_ID)
     return {"id": swap["id"], "from": swap["source"], "to": swap["target"]} if swap else {}
 
 
-def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, Any]:
+def summary(node: DbNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
     """Return the planner's input. A node with an unfinished change goes first in its cluster."""
     needed = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
     return {
@@ -87,7 +111,7 @@ def summary(node: Facts, package: Facts, cluster: str, rank: int) -> dict[str, A
     }
 
 
-def kept(node: Facts) -> dict[str, Any]:
+def kept(node: DbNode) -> Recovery:
     """Return the unfinished change and the last finished one, for recover and rollback."""
     resume = node["resume"]
     unfinished = _unfinished_change(resume) if resume else None
@@ -100,12 +124,12 @@ def kept(node: Facts) -> dict[str, Any]:
     }
 
 
-def _unfinished_change(resume: Facts) -> dict[str, Any]:
-    change = {"id": resume["id"], "source": resume["from"], "target": resume["to"]}
+def _unfinished_change(resume: Facts) -> CloudantChange:
+    change: Change = {"id": resume["id"], "source": resume["from"], "target": resume["to"]}
     return {**change, "one_way": bool(resume.get("one_way"))}
 
 
-def hides_name(look: NodeInfo, product: str) -> bool:
+def hides_name(info: NodeInfo, product: str) -> bool:
     """Return whether Erlang names must be read from vm.args, because the API does not report them before 2.2."""
-    version = parse(look["package"].get("upstream") or "")
+    version = parse(info["package"].get("upstream") or "")
     return product == "cloudant" or (version is not None and version.release < (2, 2))

@@ -9,93 +9,96 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, speaking_against
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 SINGLE = "shard-copy-single"
 IN_MAINTENANCE = "in-maintenance"
-OF_ITS_ABSENCE = ("member-down", "member-unreached", "shard-copies-missing", IN_MAINTENANCE)
+EXPECTED_WHILE_OUT = ("member-down", "member-unreached", "shard-copies-missing", IN_MAINTENANCE)
 """Problems that are expected while a node is out of service."""
 REMEDIES: Mapping[str, str] = {
     SINGLE: "add replicas, or add shard-copy-single to fleet_accept; these databases are unavailable while their node is down",
     IN_MAINTENANCE: "return it to service first (dbfleet.upgrade.recover, or the module cloudant_maintenance once it has caught up)",
 }
-MEND_FIRST = "fix the cluster first; with two nodes down it loses its quorum"
+FIX_CLUSTER = "fix the cluster first; with two nodes down it loses its quorum"
 
 
 def of_cluster(cluster: Facts, excused: Sequence[str] = ()) -> list[Finding]:
     """Return findings for a result of cloudant_cluster_info. The excused nodes may be out of service."""
     if "problems" not in cluster:
         message = str(cluster.get("msg") or "no cluster member responded").partition(". What to do: ")[0]
-        return [finding("cluster-unchecked", "error", message, MEND_FIRST)]
+        return [finding("cluster-unchecked", "error", message, FIX_CLUSTER)]
     return [
         finding(
             one["id"],
             "blocker" if one["id"] == SINGLE else "error",
             str(one["message"]).partition(". What to do: ")[0],
-            REMEDIES.get(one["id"], MEND_FIRST),
+            REMEDIES.get(one["id"], FIX_CLUSTER),
         )
         for one in cluster["problems"]
-        if not (excused and one["id"] in OF_ITS_ABSENCE and set(one["nodes"]) <= {*excused, *_hosts(cluster, excused)})
+        if not (
+            excused and one["id"] in EXPECTED_WHILE_OUT and set(one["nodes"]) <= {*excused, *_hosts(cluster, excused)}
+        )
     ]
 
 
 def _hosts(cluster: Facts, names: Sequence[str]) -> set[str]:
     """Return the addresses of the named nodes. Unreachable nodes are identified by elimination."""
-    told = {str(node.get("name")): str(node["host"]) for node in cluster["nodes"]}
-    silent = [str(node["host"]) for node in cluster["nodes"] if not node["reached"]]
-    known = {told[name] for name in names if name in told}
-    return known | set(silent if len(silent) + len(known) <= len(names) else ())
+    hosts = {str(node.get("name")): str(node["host"]) for node in cluster["nodes"]}
+    unreachable = [str(node["host"]) for node in cluster["nodes"] if not node["reached"]]
+    known = {hosts[name] for name in names if name in hosts}
+    return known | set(unreachable if len(unreachable) + len(known) <= len(names) else ())
 
 
-def own_name(node: Facts) -> list[str]:
+def own_name(node: DbNode) -> list[str]:
     """Return the node's Erlang name as a list if its change was interrupted, else []."""
     return [node["name"]] if node["resume"] else []
 
 
-def excused(node: Facts, hostvars: Mapping[str, Any]) -> list[str]:
+def excused(node: DbNode, hostvars: Mapping[str, Any]) -> list[str]:
     """Return the Erlang names of the members whose interrupted change this run resumes."""
     known = [hostvars[host].get("cloudant_db_node") or {} for host in node["hosts"]]
     return [one["name"] for one in known if one.get("resume")]
 
 
-def stranded(cluster: Facts, answer: Facts) -> str:
+def stranded(cluster: Facts, response: Facts) -> str:
     """Return the Erlang name of a node without SSH access if it may be in maintenance mode, else "".
 
     If the node does not respond, it is identified only if it is the one unreachable member.
     """
-    if answer.get("name"):
-        return str(answer["name"]) if answer["up"]["status"] != "ok" else ""
+    if response.get("name"):
+        return str(response["name"]) if response["up"]["status"] != "ok" else ""
     left = sorted(
         set(cluster.get("names") or ()) - {one.get("name") for one in cluster.get("nodes") or () if one["reached"]}
     )
     return left[0] if len(left) == 1 else ""
 
 
-def not_as_wanted(answer: Facts, version: str) -> str:
+def not_as_wanted(response: Facts, version: str) -> str:
     """Return an error unless the node runs the version in maintenance mode."""
-    if "version" not in answer:
-        return f"The node does not respond: {answer.get('msg') or answer.get('error') or 'no reason was given'}"
-    if not same(str(answer["version"]), version):
+    if "version" not in response:
+        return f"The node does not respond: {response.get('msg') or response.get('error') or 'no reason was given'}"
+    if not same(str(response["version"]), version):
         return (
-            f"The node runs {answer['version']} after the change. Expected: {version}. What to do: check the package's version and that"
+            f"The node runs {response['version']} after the change. Expected: {version}. What to do: check the package's version and that"
             " the service starts its binary"
         )
-    if answer["up"]["status"] != "maintenance_mode":
+    if response["up"]["status"] != "maintenance_mode":
         return (
-            f"/_up of the node says {answer['up']['status']}. Expected: maintenance_mode, until it has caught up. What to do: check whether"
+            f"/_up reports {response['up']['status']}. Expected: maintenance_mode, until it has caught up. What to do: check whether"
             " its configuration was replaced; remove it from the load balancers, because it may serve stale data"
         )
     return ""
 
 
-def not_serving(answer: Facts, version: str) -> str:
+def not_serving(response: Facts, version: str) -> str:
     """Return an error unless the node is in service with the version."""
-    if "version" not in answer:
-        return f"The node does not respond: {answer.get('msg') or answer.get('error') or 'no reason was given'}"
-    if not same(str(answer["version"]), version) or answer["up"]["status"] != "ok":
-        return f"The node runs {answer['version']}, and /_up says {answer['up']['status']}. Expected: {version}, and ok"
+    if "version" not in response:
+        return f"The node does not respond: {response.get('msg') or response.get('error') or 'no reason was given'}"
+    if not same(str(response["version"]), version) or response["up"]["status"] != "ok":
+        return f"The node runs {response['version']}, and /_up reports {response['up']['status']}. Expected: {version}, and ok"
     return ""
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PRODUCTS
@@ -16,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import s
 
 
 def preflight(
-    node: Facts, target: str, cluster: Facts, excused: Sequence[str], balancers: Sequence[Facts]
+    node: DbNode, target: str, cluster: Facts, excused: Sequence[str], balancers: Sequence[Facts]
 ) -> list[Finding]:
     """Return the findings for a node.
 
@@ -36,7 +37,7 @@ def preflight(
     return found + [_balancer_unreachable(one) for one in balancers if "backends" not in one]
 
 
-def _service_findings(node: Facts) -> list[Finding]:
+def _service_findings(node: DbNode) -> list[Finding]:
     service = node["service"]
     if not service["exists"] and not node["resume"]:
         return [
@@ -59,16 +60,16 @@ def _service_findings(node: Facts) -> list[Finding]:
     return [] if node["resume"] else of_restart(service)
 
 
-def _product_findings(node: Facts) -> list[Finding]:
-    answers = (node["server"] or {}).get("product") or node["product"]
-    if answers == node["product"]:
+def _product_findings(node: DbNode) -> list[Finding]:
+    product = (node["server"] or {}).get("product") or node["product"]
+    if product == node["product"]:
         return []
     return [
         finding(
             "product-differs",
             "error",
-            f"The node runs {PRODUCTS[answers]}, but cloudant_db_flavour is {node['product']}",
-            f"set cloudant_db_flavour to {answers}, or correct cloudant_db_host",
+            f"The node runs {PRODUCTS[product]}, but cloudant_db_flavour is {node['product']}",
+            f"set cloudant_db_flavour to {product}, or correct cloudant_db_host",
         )
     ]
 
@@ -82,7 +83,7 @@ def _other_target(resume: Facts) -> Finding:
     )
 
 
-def _api_unreachable(node: Facts) -> Finding:
+def _api_unreachable(node: DbNode) -> Finding:
     reason = node["api"]["reason"] or "unreachable"
     ids = {"credentials": "api-credentials", "tls": "api-tls"}
     return finding(
@@ -113,10 +114,10 @@ def _no_balancer() -> Finding:
 
 
 def _balancer_unreachable(result: Facts) -> Finding:
-    said = str(result.get("msg") or "A load balancer is unreachable")
+    message = str(result.get("msg") or "A load balancer is unreachable")
     return finding(
         "balancer-unreachable",
         "error",
-        said.partition(". What to do: ")[0],
+        message.partition(". What to do: ")[0],
         "check that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
     )

@@ -11,8 +11,9 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 MESSAGES = {
     "data-missing": "Unreplicated shards lost data: {}. What to do: check that database_dir is unchanged",
@@ -21,7 +22,7 @@ MESSAGES = {
 }
 
 
-def unaccepted(result: Facts, node: Facts, accept: Any) -> list[Facts]:
+def unaccepted(result: Facts, node: DbNode, accept: Any) -> list[Facts]:
     """Return the differences that stop the run. Except for views, they can be accepted only after a run has reported them."""
     acceptable = set(MESSAGES) if node["resume"].get("unverified") else {"views-changed"}
     accepted = acceptable.intersection(accepted_ids(accept))
@@ -37,7 +38,7 @@ def difference_message(differences: Sequence[Facts]) -> str:
     )
 
 
-def fingerprint(baseline: Facts, security: Sequence[Facts], cluster: Facts, pairs: int) -> dict[str, Any]:
+def fingerprint(baseline: Facts, security: Sequence[Facts], cluster: Facts, pairs: int) -> Verification:
     """Return fleet_fingerprint for a node whose remaining differences were all accepted."""
     common = {"databases": len(cluster["databases"]), "pairs": pairs}
     differences = [one["message"] for result in (baseline, security[-1]) for one in result.get("differences", ())]

@@ -32,7 +32,7 @@ def of_weather(result: Facts) -> list[Finding]:
         finding(
             "weatherreport",
             severity,
-            f"weatherreport says: {some(_quote(line) for line in found)}",
+            f"weatherreport found: {some(_quote(line) for line in found)}",
             "fix the problem, or add weatherreport to fleet_accept",
         )
         for severity, found in groups

@@ -21,22 +21,39 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     swap_id,
     unfinished,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Node, NodeInfo, Recovery
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Node,
+    NodeInfo,
+    NodeSummary,
+    Recovery,
+)
 
 SWAP_ID = swap_id("haproxy")
 """How a swap of a balancer is named: PATH-FROM-TO."""
 
 
-def detected(look: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> dict[str, Any]:
+class LbNode(NodeInfo):
+    """The fact cloudant_lb_node."""
+
+    keepalived: Facts  # its service
+    mark: Facts  # the out-of-service record, or {}
+    running: str
+    version: str  # from before an interrupted change
+    resume: Any  # that Change, for Cloudant Local with installer and one_way; or None
+    config_error: str
+
+
+def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> LbNode:
     """Combine the results of node_info and haproxy_config_info (valid) with the out-of-service record (mark).
 
     version is that before an unfinished change, or else the running one, or else the package's.
     """
     out = read_note(mark)
-    resume = unfinished(look, SWAP_ID) or cut_off(out.get("change") or {}, look["state"]["installation"]) or None
-    packaged = look["package"].get("upstream") or ""
+    resume = unfinished(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
+    packaged = info["package"].get("upstream") or ""
     return {
-        **look,
+        **info,
         "keepalived": keepalived["service"],
         "mark": out,
         "running": running,
@@ -57,10 +74,10 @@ def haproxy_release(result: Facts) -> str:
     return canonical(match[1]) if match else ""
 
 
-def configuration(look: NodeInfo, file: str) -> list[str]:
+def configuration(info: NodeInfo, file: str) -> list[str]:
     """List the running process's configuration files and directories, such as Red Hat's conf.d."""
-    pid = look["service"]["pid"]
-    words: Sequence[str] = next((process["args"] for process in look["processes"] if process["pid"] == pid), ())
+    pid = info["service"]["pid"]
+    words: Sequence[str] = next((process["args"] for process in info["processes"] if process["pid"] == pid), ())
     named = [path for option, path in pairwise(words) if option == "-f"]
     return named if file in named else [file]
 
@@ -83,7 +100,7 @@ def kept(node: Node) -> Recovery:
     return recovery(node, SWAP_ID)
 
 
-def summary(node: Facts, package: Facts, cluster: str, rank: int, product: str) -> dict[str, Any]:
+def summary(node: LbNode, package: Facts, cluster: str, rank: int, product: str) -> NodeSummary:
     """Return the node as the engine's planner reads it. package is the result of fleet_package, product cloudant or haproxy.
 
     One whose change was interrupted comes before all others of its cluster.

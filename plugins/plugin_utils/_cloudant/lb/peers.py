@@ -47,7 +47,7 @@ def addresses_of(url: str, resolve: Callable[..., Iterable[Any]] = socket.getadd
 
 
 def holds(result: Facts, addresses: Sequence[str]) -> bool:
-    """Say whether a node has one of the addresses, from what ip -o addr show printed there."""
+    """Return whether a node has one of the addresses, from what ip -o addr show printed there."""
     own = re.findall(r"\binet6? ([0-9a-fA-F.:]+)", str(result.get("stdout") or ""))
     return bool(set(own) & set(addresses))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import LbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.peers import (
     holders,
     serving,
@@ -17,8 +18,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
-Findings = list[Finding]
 
 SETTINGS = ("cloudant_lb_url", "cloudant_lb_stats_url", "cloudant_lb_virtual_url")
 
@@ -30,11 +29,11 @@ def going_on(names: Sequence[str], hostvars: Mapping[str, Facts]) -> list[str]:
 
 
 def preflight(
-    node: Facts, target: str, settings: Facts, seen: Sequence[Facts], answers: Facts, under_way: Sequence[str] = ()
-) -> Findings:
+    node: LbNode, target: str, settings: Facts, seen: Sequence[Facts], responses: Facts, resuming: Sequence[str] = ()
+) -> list[Finding]:
     """Return the findings for an upgrade. seen lists this balancer, then its peers.
 
-    answers holds the responses of this balancer (own) and of the virtual address (virtual).
+    responses holds the responses of this balancer (own) and of the virtual address (virtual).
     For a balancer that an interrupted run left out of service, only the peers are checked.
     """
     if node["resume"] and not same(node["resume"]["target"], target):
@@ -42,10 +41,10 @@ def preflight(
     missing = _missing(settings, seen)
     if missing:
         return missing
-    alone = last_balancer(seen, under_way)
+    alone = last_balancer(seen, resuming)
     if node["resume"] or node["mark"]:
         return [] if node["resume"] or same(node["version"], target) else alone
-    own = [*_service(node), *_answers(seen, answers, settings)]
+    own = [*_service(node), *_endpoint_findings(seen, responses, settings)]
     if same(node["version"], target):
         return [*own, *_revision(node, settings["offer"])]
     return [*own, *alone, *_config(node, settings)]
@@ -60,7 +59,7 @@ def _unfinished(resume: Facts) -> Finding:
     )
 
 
-def _missing(settings: Facts, seen: Sequence[Facts]) -> Findings:
+def _missing(settings: Facts, seen: Sequence[Facts]) -> list[Finding]:
     needed = SETTINGS if len(seen) > 1 else SETTINGS[:2]
     names = [name for name in needed if not settings[name]]
     if not names:
@@ -68,17 +67,17 @@ def _missing(settings: Facts, seen: Sequence[Facts]) -> Findings:
     return [finding("settings", "error", f"{', '.join(names)} is not set", "set it in the inventory")]
 
 
-def last_balancer(seen: Sequence[Facts], under_way: Sequence[str] = ()) -> Findings:
-    """Return a blocker if no peer serves or is under_way, and otherwise a warning for each peer that is down."""
+def last_balancer(seen: Sequence[Facts], resuming: Sequence[str] = ()) -> list[Finding]:
+    """Return a blocker if no peer serves or is resuming, and otherwise a warning for each peer that is down."""
     peers = seen[1:]
-    if not serving(peers) and not {one["name"] for one in peers} & set(under_way):
+    if not serving(peers) and not {one["name"] for one in peers} & set(resuming):
         why = "; ".join(f"{one['name']}: {takeover_blocker(one)}" for one in peers)
         return [
             finding(
                 "last-balancer",
                 "blocker",
                 f"No other balancer serves ({why or 'no other host has this fleet_cluster and a cloudant_lb_stats_url'})",
-                "bring another one up; or put last-balancer into fleet_accept, and expect downtime",
+                "bring another one up; or add last-balancer to fleet_accept, and expect downtime",
             )
         ]
     return [
@@ -93,13 +92,13 @@ def last_balancer(seen: Sequence[Facts], under_way: Sequence[str] = ()) -> Findi
     ]
 
 
-def _service(node: Facts) -> Findings:
+def _service(node: LbNode) -> list[Finding]:
     service, keepalived = node["service"], node["keepalived"]
     found = []
     if not service["exists"]:
         found.append(("service-unknown", "The service manager knows no such service", "set cloudant_lb_service"))
     elif not service["active"]:
-        found.append(("service-not-running", "The balancer is stopped", "start it, and see that it serves"))
+        found.append(("service-not-running", "The balancer is stopped", "start it and check that it serves"))
     if not node["package"]["installed"]:
         found.append(("package-none", "No package is installed", "install the package of the running version"))
     elif node["running"] and not same(node["package"]["upstream"] or "", node["running"]):
@@ -107,11 +106,11 @@ def _service(node: Facts) -> Findings:
         found.append(("package-mismatch", message, "restart the service, or install the right package"))
     if keepalived["exists"] and not keepalived["active"]:
         message = "keepalived is stopped, so the balancer cannot take the virtual address"
-        found.append(("keepalived-not-running", message, "start it, and see who holds the address"))
+        found.append(("keepalived-not-running", message, "start it and check which balancer holds the address"))
     return [finding(id_, "error", message, remedy) for id_, message, remedy in found]
 
 
-def _answers(seen: Sequence[Facts], answers: Facts, settings: Facts) -> Findings:
+def _endpoint_findings(seen: Sequence[Facts], responses: Facts, settings: Facts) -> list[Finding]:
     found = []
     own = seen[0]
     if own["error"]:
@@ -120,17 +119,17 @@ def _answers(seen: Sequence[Facts], answers: Facts, settings: Facts) -> Findings
     if down:
         message = f"Not all servers behind the balancer are up: {some(down)}"
         found.append(finding("servers-down", "blocker", message, "bring them up, or accept that they are left out"))
-    if not answered(answers["own"]):
-        found.append(_no_answer("url", settings["cloudant_lb_url"], answers["own"]))
+    if not is_success(responses["own"]):
+        found.append(_no_response("url", settings["cloudant_lb_url"], responses["own"]))
     if settings["cloudant_lb_virtual_url"]:
-        if not answered(answers["virtual"]):
-            found.append(_no_answer("virtual-url", settings["cloudant_lb_virtual_url"], answers["virtual"]))
+        if not is_success(responses["virtual"]):
+            found.append(_no_response("virtual-url", settings["cloudant_lb_virtual_url"], responses["virtual"]))
         found += _held(seen)
     return found
 
 
-def _no_answer(id_: str, url: str, answer: Facts) -> Finding:
-    why = answer.get("msg") or "no reason was given"
+def _no_response(id_: str, url: str, response: Facts) -> Finding:
+    why = response.get("msg") or "no reason was given"
     return finding(
         id_,
         "error",
@@ -139,12 +138,12 @@ def _no_answer(id_: str, url: str, answer: Facts) -> Finding:
     )
 
 
-def answered(answer: Facts) -> bool:
-    """Say whether a request was answered with a status of 2xx."""
-    return 200 <= int(answer.get("status") or 0) < 300
+def is_success(response: Facts) -> bool:
+    """Return whether the status is 2xx."""
+    return 200 <= int(response.get("status") or 0) < 300
 
 
-def _held(seen: Sequence[Facts]) -> Findings:
+def _held(seen: Sequence[Facts]) -> list[Finding]:
     names = holders(seen)
     if len(names) == 1:
         return []
@@ -152,14 +151,14 @@ def _held(seen: Sequence[Facts]) -> Findings:
     return [finding("virtual-address", "error", message, "fix keepalived until exactly one of them holds it")]
 
 
-def _config(node: Facts, settings: Facts) -> Findings:
+def _config(node: LbNode, settings: Facts) -> list[Finding]:
     if not node["config_error"]:
         return []
     message = f"HAProxy does not accept {settings['cloudant_lb_config']}: {node['config_error']}"
     return [finding("config", "error", message, "correct it; the balancer would not restart")]
 
 
-def _revision(node: Facts, offer: Facts) -> Findings:
+def _revision(node: LbNode, offer: Facts) -> list[Finding]:
     """Warn that the planner ignores package revisions."""
     installed, given = node["package"].get("version"), offer.get("package_version")
     if not given or given == installed:
@@ -168,7 +167,7 @@ def _revision(node: Facts, offer: Facts) -> Findings:
     return [finding("package-revision", "warning", message, "install another revision with the package manager")]
 
 
-def of_packages(node: Facts, offer: Facts, back: Facts) -> Findings:
+def of_packages(node: LbNode, offer: Facts, back: Facts) -> list[Finding]:
     """Return the findings about the packages of HAProxy: offer and back are the results for the new and the old one."""
     found = of_repositories(offer)
     if "source" not in back:

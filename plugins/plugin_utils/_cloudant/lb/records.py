@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.peers import lost
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
 def mark(own: Facts, alone: bool, change: Facts) -> dict[str, Any]:
@@ -39,7 +40,7 @@ def absence(seen: Facts) -> str:
     if any(outage["seconds"] is None for outage in seen["outages"]):
         text += "at its end it was down"
     elif times:
-        text += f"it was down for {seen['away']:.2f} s ({times} {'time' if times == 1 else 'times'})"
+        text += f"it was down for {seen['away']:.2f} s ({plural(times, 'time')})"
     else:
         text += f"it always responded, within {seen['slowest']:.2f} s"
     return text + ("" if seen["finished"] else "; the watch ended early")
@@ -62,7 +63,7 @@ def swaps(first: Facts, second: Facts) -> dict[str, Any]:
     }
 
 
-def compared(before: Facts, now: Facts) -> dict[str, Any]:
+def compared(before: Facts, now: Facts) -> Verification:
     """Return what the report says about the servers behind the balancer."""
     differences = lost(before, now)
     count = len(now["up"])
@@ -71,5 +72,5 @@ def compared(before: Facts, now: Facts) -> dict[str, Any]:
         "before": {"servers": len(before["servers"]), "up": len(before["up"])},
         "after": {"servers": len(now["servers"]), "up": count},
         "differences": differences,
-        "sentence": "; ".join(differences) or f"all {len(before['up'])} servers are up through this balancer",
+        "sentence": "; ".join(differences) or f"{plural(count, 'server')} up through this balancer",
     }

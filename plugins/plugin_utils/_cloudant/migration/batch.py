@@ -6,15 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS, matching
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.state import changes, load
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")
 OCCUPIED = "documents-there"
@@ -147,7 +146,7 @@ def target_since(batch: Facts) -> dict[str, Any]:
     return {name: batch["state"]["databases"][name].get("since", 0) for name in batch["in_use"]}
 
 
-def summary(node: Facts, batch: Facts, old: Facts, new: Facts, cluster: str) -> dict[str, Any]:
+def summary(node: Facts, batch: Facts, old: Facts, new: Facts, cluster: str) -> NodeSummary:
     """Return the fact fleet_node. If a cluster is unreachable, the versions stay empty and a finding explains it."""
     both = "version" in old and "version" in new
     return {

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
@@ -15,8 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migratio
     changed,
     document_counts,
 )
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
 def differing(result: Facts, accept: Sequence[str]) -> list[str]:
@@ -45,7 +44,7 @@ def without(compared: Facts, result: Facts) -> dict[str, Any]:
     return {name: compared[name] for name in sorted(set(compared) - set(changed(result)))}
 
 
-def fingerprint(compared: Facts, result: Facts, accept: Sequence[str]) -> dict[str, Any]:
+def fingerprint(compared: Facts, result: Facts, accept: Sequence[str]) -> Verification:
     """Return a comparison record."""
     counts = [*compared.values(), *map(document_counts, result["databases"].values())]
     before, after = ({"databases": len(counts), "documents": sum(pair[side] for pair in counts)} for side in (0, 1))
@@ -58,7 +57,7 @@ def fingerprint(compared: Facts, result: Facts, accept: Sequence[str]) -> dict[s
     }
 
 
-def final_comparison(compared: Facts, databases: Sequence[str]) -> dict[str, Any]:
+def final_comparison(compared: Facts, databases: Sequence[str]) -> Verification:
     """Return a comparison record that lists the databases without a comparison."""
     return {
         **fingerprint(compared, {"databases": {}}, ()),

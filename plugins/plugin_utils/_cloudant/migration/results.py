@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import MASK, FleetError, name_list
@@ -21,8 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migratio
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.findings import access_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.state import changes
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 IN_REPORT, IN_MESSAGE = 200, 10
 
@@ -134,7 +133,7 @@ def verdict(batch: Facts, old: Facts, new: Facts, accept: Any) -> dict[str, Any]
 
 def _record(
     batch: Facts, entries: Facts, blocking: list[tuple[str, str]], accepted: list[tuple[str, str]]
-) -> dict[str, Any]:
+) -> Verification:
     before, after = (sum(entry["counts"][side] for entry in entries.values()) for side in (0, 1))
     differences = [text for id_, text in blocking + accepted if id_ != ACCEPT_PARTIAL]
     skipped = [text for id_, text in blocking + accepted if id_ == ACCEPT_PARTIAL]

@@ -57,7 +57,7 @@ class Node:
         return Follower(self.ask, self.said.append, driven, limit, lambda: self.time, self.sleep).follow()
 
 
-def test_it_is_asked_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
+def test_it_is_queried_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
     node = Node([answer(2, 3000), answer(4, 1500), answer(7, 1500), answer(7, 1500), answer(8)])
     assert node.follow() == answer(8, lag=15.0, seconds=75.0, requests=100)
     assert node.said == [
@@ -75,13 +75,13 @@ def test_more_that_is_written_than_arrives_is_no_rate() -> None:
     assert node.said[1] == "2/8 replica pairs, 400 changes pending"
 
 
-def test_it_ends_at_the_limit_with_the_last_answer() -> None:
+def test_it_ends_at_the_limit_with_the_last_response() -> None:
     node = Node([answer(2, 3000), answer(6, 10)])
     assert node.follow(40) == answer(6, 10, lag=15.0, seconds=40.0, requests=60)
     assert node.left == [40, 25, 10]
 
 
-def test_a_node_that_does_not_wait_is_not_asked_without_pause() -> None:
+def test_a_node_that_does_not_wait_is_not_queried_without_pause() -> None:
     node = Node([answer(2, 3000)], seconds=0.0)
     node.follow(5)
     assert len(node.left) == 6
@@ -93,7 +93,7 @@ def test_a_refusal_ends_it_at_once() -> None:
     assert judged(REFUSED, 3600) == REFUSED
 
 
-def test_nobody_is_asked_for_a_playbook_that_was_ended() -> None:
+def test_nobody_is_requested_a_playbook_that_was_ended() -> None:
     node = Node([answer(2, 3000)])
     node.killed_at = 20.0
     with pytest.raises(AnsibleActionFail, match="ended"):
@@ -105,7 +105,7 @@ def test_what_is_in_sync_is_no_failure() -> None:
     assert judged(answer(8), 3600) == answer(8)
 
 
-def test_the_failure_tells_what_was_seen_last() -> None:
+def test_the_failure_reports_what_was_seen_last() -> None:
     gone = {**LAGGING, "at": None}
     found = judged(answer(6, 160, behind=[LAGGING, gone], jobs={"a": None, "b": 12}), 300)
     assert found["failed"] and found["reason"] == "behind" and found["pairs"] == {"done": 6, "total": 8}

@@ -26,5 +26,5 @@ def test_what_is_no_utf_8_is_read_as_well_as_can_be(tmp_path):
     assert found["vm_args"] == ""
 
 
-def test_a_folder_without_configuration_has_no_files(tmp_path):
+def test_a_directory_without_configuration_has_no_files(tmp_path):
     assert cloudant_config_info.info(str(tmp_path / "none")) == {"changed": False, "files": [], "vm_args": ""}

@@ -121,13 +121,13 @@ def test_the_result_has_no_credentials(servers):
     assert PASSWORD not in text and GOOD.split()[1] not in text and "admin" not in text
 
 
-def test_a_wrong_password_is_told(servers):
+def test_a_wrong_password_is_reported(servers):
     with pytest.raises(FleetError) as caught:
         info(servers, password="wrong")
     assert caught.value.facts["reason"] == "credentials"
 
 
-def test_a_node_local_port_that_is_closed_is_told_from_the_other(servers):
+def test_a_node_local_port_that_is_closed_is_reported_from_the_other(servers):
     with pytest.raises(FleetError) as caught:
         info(servers, node_local_port=1)
     assert caught.value.facts["reason"] == "unreachable" and "http://127.0.0.1:1 " in str(caught.value)

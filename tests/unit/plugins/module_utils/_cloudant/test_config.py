@@ -123,7 +123,7 @@ def test_an_argument_of_the_virtual_machine(option, value):
     assert config.argument(VM_ARGS, option) == value
 
 
-def test_lost_arguments_are_told_without_secrets():
+def test_lost_arguments_are_reported_without_secrets():
     assert config.lost_arguments("-name x\n+P 5\n", "-name y\n-setcookie s\n +P   5\n" + VM_ARGS.split("\n", 2)[2]) == [
         "+K true",
         "-ssl_dist_opt ***",
@@ -146,7 +146,7 @@ listen dashboard
 """
 
 
-def test_what_cast_is_told_of_a_balancer():
+def test_cast_input_for_a_balancer():
     assert config.balancer_node(HAPROXY) == {
         "lbnode": {
             "users": {"haproxy_stat": "pa ss:w#rd"},
@@ -166,13 +166,13 @@ def test_without_ibms_section_all_servers_count():
 
 
 @pytest.mark.parametrize("text, missing", [("stats auth a:b", "no server"), ("listen x\nserver a 1.2.3.4:5", "stats auth")])
-def test_a_balancer_without_what_cast_asks_for_is_refused(text, missing):
+def test_a_balancer_without_what_cast_requires_is_refused(text, missing):
     with pytest.raises(FleetError, match=missing) as caught:
         config.balancer_node(text)
     assert caught.value.facts["reason"] == "config"
 
 
-def test_what_cast_is_told_of_a_database_node():
+def test_cast_input_for_a_database_node():
     found = dict(ADMINS)
     found.update({("couchdb", "uuid"): "u", ("couch_httpd_auth", "secret"): "s", ("cluster", "q"): "8", ("cluster", "n"): "3"})
     assert config.database_node(found, "monster") == {

@@ -39,7 +39,7 @@ def test_a_command_has_no_input_and_what_it_prints_is_kept_private(host, tmp_pat
     assert not (tmp_path / "installer.running").exists()
 
 
-def test_a_missing_program_is_an_answer(host):
+def test_a_missing_binary_is_a_response(host):
     result = host.execute(["/no/such/program"])
     assert result.rc != 0
     assert "/no/such/program" in result.out
@@ -50,7 +50,7 @@ def test_a_command_outlives_the_session_of_the_caller(host):
     assert host.execute([sys.executable, "-c", code]).out.strip("()\n").replace(",", "") == "True {0}".format(os.getpid())
 
 
-def test_a_command_that_does_not_end_goes_on_and_is_waited_for(tmp_path):
+def test_a_command_that_does_not_end_resumes_and_is_waited_for(tmp_path):
     host = Host(str(tmp_path), 1)
     process = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     ticks = Processes().process(process.pid).ticks
@@ -67,7 +67,7 @@ def test_a_command_that_does_not_end_goes_on_and_is_waited_for(tmp_path):
 
 def test_the_running_command_is_written_down(host, tmp_path, monkeypatch):
     monkeypatch.setattr(cloudant_host, "finish", lambda process, limit: None if process.wait() == 0 else 1)
-    with pytest.raises(FleetError, match="true has not ended in 30 s; it goes on") as caught:
+    with pytest.raises(FleetError, match="true has not ended in 30 s; it is still running") as caught:
         host.execute(["true"])
     assert caught.value.facts["reason"] == "busy"
     assert '"command": ["true"]' in (tmp_path / "installer.running").read_text()
@@ -87,7 +87,7 @@ def test_a_file_is_written_whole_with_owner_and_mode(host, tmp_path):
     assert (path.read_text(), mode(path)) == ("private", 0o600)
 
 
-def test_a_write_that_is_cut_off_leaves_the_former_file(host, tmp_path, monkeypatch):
+def test_a_write_that_is_interrupted_leaves_the_former_file(host, tmp_path, monkeypatch):
     path = tmp_path / "a"
     path.write_bytes(b"former")
     with monkeypatch.context() as patch:
@@ -154,7 +154,7 @@ class Stubborn(Host):
         ({1: None}, [(1, 15), (1, 9)], [1], 20),
     ],
 )
-def test_processes_are_asked_and_then_forced_to_end(tmp_path, ends_by, sent, left, seconds):
+def test_processes_are_terminated_and_then_killed(tmp_path, ends_by, sent, left, seconds):
     host = Stubborn(tmp_path, ends_by)
     assert host.end("cloudant") == left
     assert host.sent == sent
@@ -171,7 +171,7 @@ def test_a_process_that_is_gone_needs_no_signal(host):
     "content, complaint",
     [(None, "There is no file"), (b"<html>", "executable"), (b"", "executable"), (b"#!/bin/sh\n", None), (b"\x7fELF..", None)],
 )
-def test_an_installer_is_a_program(tmp_path, content, complaint):
+def test_an_installer_is_a_binary(tmp_path, content, complaint):
     path = tmp_path / "installer.bin"
     if content is not None:
         path.write_bytes(content)
@@ -204,7 +204,7 @@ def test_owner_and_executable(host, tmp_path):
     assert owner_of(str(tmp_path / "x")) == (os.getuid(), os.getgid(), 0o740)
 
 
-def test_the_hosts_name_is_what_cast_asks_for(tmp_path):
+def test_the_hosts_name_is_what_cast_requires(tmp_path):
     asked = []
     host = Host(str(tmp_path), 1, query=lambda argv: asked.append(argv) or Result(0, "db1.example.com\n", ""))
     assert host.hostname() == "db1.example.com"

@@ -326,7 +326,7 @@ def test_a_database_node_comes_back_as_it_was(machine):
     assert os.access(str(machine.folder / "installer.bin"), os.X_OK)
 
 
-def test_cast_is_told_what_the_node_was(machine):
+def test_cast_gets_the_node_identity(machine):
     install(machine)
     ((_options, told),) = machine.told
     assert told["dbnode"] == {
@@ -362,7 +362,7 @@ def test_files_come_back_with_owner_and_mode(machine):
     assert "/opt/cloudant/etc/default.d/old.ini" not in found
 
 
-def test_a_file_of_the_new_release_takes_the_node_not_out_of_maintenance(machine):
+def test_a_file_of_the_new_version_takes_the_node_not_out_of_maintenance(machine):
     machine.ships = {"/opt/cloudant/etc/local.d/10-own.ini": OWN}
     install(machine)
     assert machine.config()[("couchdb", "maintenance_mode")] == "true"
@@ -406,7 +406,7 @@ def test_without_a_changed_file_nothing_is_restarted(machine):
     assert CAST + " node restart" not in machine.ran
 
 
-def test_a_server_that_does_not_answer_yet_is_waited_for(machine):
+def test_a_server_that_does_not_respond_yet_is_waited_for(machine):
     machine.deaf = 3
     assert install(machine)["changed"]
 
@@ -502,7 +502,7 @@ def test_root_is_no_user_whose_processes_are_ended(machine):
     untouched(machine, error)
 
 
-def test_a_release_is_told_by_the_package_where_the_installer_left_none(machine):
+def test_a_version_is_reported_by_the_package_where_the_installer_left_none(machine):
     os.unlink(machine.path("/root/cloudant/version.txt"))
     assert install(machine)["former"] == "1.0.0"
 
@@ -539,7 +539,7 @@ def test_check_mode_sees_that_nothing_is_to_be_done_and_what_is_left(machine):
 
 def test_a_balancer_gets_its_configuration_back(balancer):
     result = install(balancer, "lb")
-    assert result["notes"] == ["haproxy.cfg as CAST makes it is " + balancer.path("/etc/haproxy/haproxy.cfg.cast-1.1.0")]
+    assert result["notes"] == ["CAST's haproxy.cfg is saved as " + balancer.path("/etc/haproxy/haproxy.cfg.cast-1.1.0")]
     assert balancer.told[0][0] == ["-lb", "-c"]
     assert balancer.told[0][1] == {
         "lbnode": {"users": {"stat": "geheim"}, "nodes": [{"hostname": "db1.example.com", "ipaddress": "10.0.0.1"}]}
@@ -623,7 +623,7 @@ def test_processes_that_do_not_end_are_named(machine):
     assert not any("installer" in command for command in machine.ran)
 
 
-def test_what_the_package_manager_was_cut_off_from_is_ended_first(machine):
+def test_what_the_package_manager_was_interrupted_from_is_ended_first(machine):
     machine.fails = {CAST + " system install": "no"}
     refusal(machine)
     assert "dpkg --configure -a" not in machine.ran
@@ -639,13 +639,13 @@ def test_an_uninstallation_without_effect_is_noticed(machine, monkeypatch):
     assert "/root/cloudant/uninstall/uninstall.bin" not in machine.ran
 
 
-def test_an_uninstaller_that_was_cut_off_need_not_succeed_again(machine):
+def test_an_uninstaller_that_was_interrupted_need_not_succeed_again(machine):
     machine.fails = {"/root/cloudant/uninstall/uninstall.bin": "half gone"}
     refusal(machine)
     assert install(machine)["changed"]
 
 
-def test_an_installer_of_another_release_is_noticed_before_cast_is_told(machine):
+def test_an_installer_of_another_version_is_noticed_before_cast_runs(machine):
     machine.brings = "1.0.0.9"
     error = refusal(machine)
     assert error.facts["reason"] == "installer"
@@ -691,7 +691,7 @@ def test_damaged_copies_stop_what_would_use_them(machine):
     error = refusal(machine)
     assert (error.facts["reason"], error.facts["stopped"]) == ("copies", True)
     shutil.rmtree(kept)
-    assert "There are no copies" in str(refusal(machine))
+    assert "There is no backup" in str(refusal(machine))
 
 
 def test_copies_of_a_change_that_never_began_are_not_used(machine):
@@ -709,7 +709,7 @@ def test_copies_that_are_current_are_made_once(machine):
     assert install(machine)["steps"] == ["uninstall", "install", "configure"]
 
 
-def test_without_the_journal_the_copies_are_gone_on_from(machine):
+def test_without_the_journal_the_copies_are_used_to_resume(machine):
     machine.fails = {str(machine.folder / "installer.bin") + " -- -s": "no"}
     refusal(machine)
     (machine.folder / "state" / "installer.json").unlink()
@@ -719,7 +719,7 @@ def test_without_the_journal_the_copies_are_gone_on_from(machine):
     assert machine.config()[("log", "level")] == "debug"
 
 
-def test_another_change_that_was_cut_off_comes_first(machine):
+def test_another_change_that_was_interrupted_comes_first(machine):
     machine.fails = {CAST + " system install": "no"}
     refusal(machine)
     error = refusal(machine, id="two")
@@ -730,7 +730,7 @@ def test_another_change_that_was_cut_off_comes_first(machine):
 def test_leftovers_of_an_installer_are_moved_aside(machine, monkeypatch):
     monkeypatch.setattr(machine, "_uninstall_cast", lambda: machine.packages.discard("cloudant-cast"))
     notes = install(machine)["notes"]
-    assert [note for note in notes if note.startswith("what was left in /root/cloudant is now /root/cloudant.")]
+    assert [note for note in notes if note.startswith("leftover files in /root/cloudant were moved to /root/cloudant.")]
 
 
 def test_two_calls_do_not_run_at_once(machine):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Answers that a real CouchDB 3.4.3 gave, given again in place of the server."""
+"""Replays responses recorded from CouchDB 3.4.3."""
 
 from __future__ import absolute_import, division, print_function
 

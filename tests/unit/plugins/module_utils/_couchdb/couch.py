@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Databases of one server, in memory, that answer what is asked of source and target in the words of CouchDB 3.3.3 and 3.5.0."""
+"""An in-memory migration source or target, with the responses of CouchDB 3.3.3 and 3.5.0."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A cluster of CouchDB as its nodes tell of their copies of shards, in place of servers."""
+"""An in-memory CouchDB cluster that reports its shard replicas."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -65,7 +65,7 @@ UBUNTU = {"couchdb": "Welcome", "version": "1.6.0", "vendor": {"name": "Ubuntu",
         ({"couchdb": "Welcome"}, "couchdb", None, ()),
     ],
 )
-def test_the_release_is_the_vendors_for_cloudant_only(document, product, version, api):
+def test_the_version_is_the_vendors_for_cloudant_only(document, product, version, api):
     found = couchdb_client.release(document)
     assert (found["product"], found["version"], found["api"]) == (product, version, document.get("version"))
     assert api_version(document) == api
@@ -85,7 +85,7 @@ def test_up_is_what_a_load_balancer_sees(title, expected):
     assert transport.asked == [("GET /_up", None, True)], "no credentials are sent where none are asked for"
 
 
-def test_up_tells_of_a_node_that_still_copies_its_seeds():
+def test_up_reports_a_node_that_still_copies_its_seeds():
     seeding = answer({"status": "seeding", "seeds": {"couchdb@a": {"timestamp": None}}}, 404)
     assert client_of(Transport({"GET /_up": seeding})).up() == {"status": "seeding", "code": 404}
 
@@ -108,7 +108,7 @@ def test_what_is_no_status_is_never_one(found, reason):
 
 
 @pytest.mark.parametrize("insists", [True, False])
-def test_open_questions_carry_credentials_only_where_the_server_insists(insists):
+def test_public_requests_carry_credentials_only_where_the_server_insists(insists):
     unauthorized = answer({"error": "unauthorized", "reason": "Authentication required."}, 401)
     good = Answer(RECORDED["up"]["code"], RECORDED["up"]["text"])
     transport = Transport({"GET /_up": lambda anonymous: unauthorized if anonymous and insists else good})
@@ -116,7 +116,7 @@ def test_open_questions_carry_credentials_only_where_the_server_insists(insists)
     assert [anonymous for _question, _body, anonymous in transport.asked] == ([True, False] if insists else [True])
 
 
-def test_a_server_that_insists_is_not_asked_again_without_credentials():
+def test_a_server_that_insists_is_not_retried_without_credentials():
     unauthorized = answer({"error": "unauthorized", "reason": "Authentication required."}, 401)
     transport = Transport({"GET /_up": unauthorized}, has_credentials=False)
     with pytest.raises(FleetError) as caught:
@@ -131,7 +131,7 @@ def test_membership_is_sorted():
     assert stopped == {"all_nodes": THREE[:2], "cluster_nodes": THREE}
 
 
-def test_the_node_tells_its_name_from_3_0():
+def test_the_node_reports_its_name_from_3_0():
     answers = dict(recorded("root"), **{"GET /_node/_local": answer({"name": THREE[0]})})
     assert client_of(Transport(answers)).node_name() == THREE[0]
 
@@ -145,7 +145,7 @@ def test_a_name_of_2_3_is_the_one_to_which_the_node_has_no_connection():
 
 
 @pytest.mark.parametrize("document", [CLOUDANT_1_1_0, {"couchdb": "Welcome", "version": "2.1.2"}])
-def test_no_name_is_asked_for_before_the_alias_exists(document):
+def test_no_name_is_requested_before_the_alias_exists(document):
     transport = Transport({"GET /": answer(document)})
     assert client_of(transport).node_name() is None
     assert len(transport.asked) == 1
@@ -178,7 +178,7 @@ BUSY = answer({"error": "conflict", "reason": "Document update conflict."}, 409)
     ("codes", "asked"),
     [([409, 200], 2), ([502, 503, 200], 3), ([500, 504, 500], 3), ([404], 1), ([412], 1)],
 )
-def test_a_question_is_asked_again_where_the_answer_may_pass(codes, asked):
+def test_a_request_is_retried_where_the_error_is_transient(codes, asked):
     left = list(codes)
     transport = Transport({"GET /_all_dbs": lambda _anonymous: answer([], left.pop(0))})
     if codes[-1] == 200:
@@ -217,7 +217,7 @@ def test_what_changes_something_is_sent_once():
         ("a3 stopped: its config through a peer", THREE[2], "node-down", "couchdb_a3@127.0.0.13 is down"),
     ],
 )
-def test_a_missing_node_and_one_that_is_down_are_told_apart(title, node, reason, words):
+def test_a_missing_node_and_one_that_is_down_are_distinguished(title, node, reason, words):
     with pytest.raises(FleetError) as caught:
         client_of(Transport(recorded(title))).config(node, *KEY)
     assert caught.value.facts["reason"] == reason
@@ -233,7 +233,7 @@ def test_a_missing_node_and_one_that_is_down_are_told_apart(title, node, reason,
         (answer({"error": "nodedown", "reason": "progress not possible"}, 412), "node-down", "progress not possible"),
         (answer({"error": "internal_server_error", "reason": "No DB shards could be opened."}, 500), "server", "No DB shards"),
         (Answer(200, u"<html>"), "server", "cannot be understood"),
-        (Answer(301, u""), "server", "answers 301"),
+        (Answer(301, u""), "server", "returned 301"),
     ],
 )
 def test_a_refusal_says_why(found, reason, words):
@@ -292,7 +292,7 @@ ALL_MAPS = answer({"rows": [{"id": "_design/x", "doc": {"_id": "_design/x"}}, {"
         ),
     ],
 )
-def test_the_maps_of_databases_are_found_in_each_release(version, answers):
+def test_the_maps_of_databases_are_found_in_each_version(version, answers):
     assert client_of(Transport(dict(welcome(version), **answers))).shard_maps() == {"metrics/east": SHARDS}
 
 
@@ -318,7 +318,7 @@ CHECKPOINTS = "/_local_docs?include_docs=true&startkey=%22_local/shard-sync-%22&
 
 
 @pytest.mark.parametrize(("version", "prefix"), [("3.3.3", "/_node/db@a"), ("2.3.1", NODE_LOCAL)])
-def test_a_copy_of_a_shard_is_asked_for_on_its_node(version, prefix):
+def test_a_copy_of_a_shard_is_requested_on_its_node(version, prefix):
     path = "GET " + prefix + "/shards%2F00000000-ffffffff%2Fx.1"
     rows = [{"id": name, "doc": {"_id": name}} for name in ("_local/a", "_local/shard-sync-x-y", "_local/shard-sync-z")]
     answers = {
@@ -340,13 +340,13 @@ def test_a_copy_without_changes_has_no_last_one():
 
 
 @pytest.mark.parametrize(("version", "started"), [("3.4.3", True), ("2.3.1", True), ("2.3.0", False), ("2.0.0", False)])
-def test_synchronization_is_started_where_the_release_can(version, started):
+def test_synchronization_is_started_where_the_version_can(version, started):
     transport = Transport(dict(welcome(version), **recorded("sync_shards")))
     assert client_of(transport).sync_shards("metrics/east") is started
     assert ("POST /metrics%2Feast/_sync_shards" in [asked[0] for asked in transport.asked]) is started
 
 
-def test_the_release_is_asked_for_once():
+def test_the_version_is_requested_once():
     transport = Transport(dict(recorded("root"), **{"GET /_node/_local": answer({"name": "x"})}))
     client = client_of(transport)
     client.node_name()
@@ -508,7 +508,7 @@ def test_a_connection_that_fails_for_good_says_why(monkeypatch, method, outcome,
     assert words in str(caught.value) and "http://db:5984" in str(caught.value)
 
 
-def test_a_redirection_is_an_answer_and_gets_no_credentials(monkeypatch):
+def test_a_redirection_is_a_response_and_gets_no_credentials(monkeypatch):
     network = Network((302, b""))
     transport, _pauses = transport_over(monkeypatch, network)
     assert transport.ask("GET", "http://db:5984/_all_dbs").code == 302
@@ -563,7 +563,7 @@ def test_a_cookie_is_fetched_once_and_again_when_it_has_expired(cookie_server):
     assert [transport.ask("GET", url).code, cookie_server.logins] == [200, 2]
 
 
-def test_a_refused_login_is_told_without_the_password(monkeypatch):
+def test_a_refused_login_is_reported_without_the_password(monkeypatch):
     refused = (401, b'{"error":"unauthorized","reason":"Name or password is incorrect."}')
     transport, _pauses = transport_over(monkeypatch, Network(refused), auth="cookie")
     with pytest.raises(FleetError) as caught:
@@ -586,7 +586,7 @@ def test_the_node_local_port_is_always_plain(changes, url, node_local):
     assert (client.url, client._node_local_url) == (url, node_local)
 
 
-def test_a_missing_library_is_told(monkeypatch):
+def test_a_missing_library_is_reported(monkeypatch):
     monkeypatch.setattr(http_session, "IMPORT_ERROR", "Traceback ...")
     with pytest.raises(FleetError) as caught:
         couchdb_client.connect(PARAMS)

@@ -29,7 +29,7 @@ def three():
     return nodes, connect
 
 
-def look(nodes, connect, **changes):
+def observe(nodes, connect, **changes):
     params = {"nodes": [{"host": node.host, "port": None} for node in nodes], "port": 5984, "members": None, "databases": True}
     return couchdb_cluster.read_cluster(dict(params, **changes), connect)
 
@@ -114,7 +114,7 @@ def test_every_problem_says_what_to_do_in_whole_sentences():
         assert one["message"].endswith(".") and not one["message"].endswith("..")
 
 
-def test_an_island_is_seen_though_every_node_is_up():
+def test_an_isolated_node_is_seen_though_every_node_is_up():
     nodes, connect = three()
     nodes[0].cut = {TWO, THREE}
     found = look(nodes, connect)
@@ -165,7 +165,7 @@ def test_one_node_behind_two_addresses():
     assert found["nodes"] == [ONE] and "10.0.0.1:5984, 10.0.0.1:5985" in found["message"]
 
 
-def test_a_name_that_is_not_told_is_a_problem_where_no_member_lives_at_the_address():
+def test_a_name_that_is_not_reported_is_a_problem_where_no_member_lives_at_the_address():
     nodes, connect = fake_cluster(2, version="2.1.0")
     found = look(nodes, connect)
     assert found["problems"] == [] and [node["name"] for node in found["nodes"]] == [ONE, TWO]
@@ -231,7 +231,7 @@ def test_databases_that_cannot_even_be_listed():
     assert found["databases"] == []
 
 
-def test_without_any_node_there_is_no_answer():
+def test_without_any_node_there_is_no_response():
     nodes, connect = three()
     for node in nodes:
         node.down = True

@@ -144,7 +144,7 @@ add = comparison.Tally.add
 
 
 @pytest.mark.parametrize("version", ["1.6.1", "1.0.0.5-local", "2.0.0", "3.3.3"])
-def test_the_sequences_of_every_release(tmp_path, version):
+def test_the_sequences_of_every_version(tmp_path, version):
     pair = Pair(tmp_path, (version, "3.5.0"))
     pair.both("a", "1-a")
     pair.source.put("b", "1-a")
@@ -220,7 +220,7 @@ def test_a_body_that_changes_before_it_is_read_is_no_difference(pair):
 
 
 @pytest.mark.parametrize(("database", "differences"), [("_users", 0), ("other", 1)])
-def test_the_document_that_each_release_writes_itself(tmp_path, database, differences):
+def test_the_document_that_each_version_writes_itself(tmp_path, database, differences):
     pair = Pair(tmp_path, name=database)
     pair.source.put("_design/_auth", "1-old")
     pair.target.put("_design/_auth", "1-new")
@@ -237,7 +237,7 @@ def test_local_documents_that_nothing_carries_are_named(pair):
     assert pair.compare()["local"] is None
 
 
-def test_progress_is_told_while_the_feeds_are_read(pair, monkeypatch):
+def test_progress_is_reported_while_the_feeds_are_read(pair, monkeypatch):
     monkeypatch.setattr(comparison.pair, "PROGRESS_INTERVAL", 0.01)
     told = threading.Event()
     pair.told = type("Told", (list,), {"append": lambda self, found: list.append(self, found) or told.set()})()
@@ -271,7 +271,7 @@ def test_progress(done, total, seconds, rate, left):
     assert (found["rows_per_second"], found["seconds_left"]) == (rate, left) and found["rows_total"] >= found["rows_done"]
 
 
-def test_a_disk_without_room_is_told(pair, monkeypatch):
+def test_a_disk_that_is_full_is_reported(pair, monkeypatch):
     def full(*_arguments):
         raise OSError(28, "No space left on device")
 

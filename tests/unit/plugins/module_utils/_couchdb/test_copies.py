@@ -61,7 +61,7 @@ def test_what_is_recorded(cluster):
     }
 
 
-def test_only_copies_that_the_node_holds_are_asked_for(cluster):
+def test_only_copies_that_the_node_holds_are_requested(cluster):
     cluster.add("default/other", holders=[A, B])
     del cluster.copies[C, Cluster.shard("default/db", HIGH)]
     assert list(record(cluster)["shards"]) == [SHARD]
@@ -91,7 +91,7 @@ def test_checkpoints_of_a_copy_that_is_gone_stay_behind(cluster):
     assert record(cluster)["shards"][SHARD]["checkpoints"] == []
 
 
-def test_an_old_release_does_not_tell_its_jobs():
+def test_an_old_version_does_not_report_its_jobs():
     assert record(Cluster(version="1.0.0").add("db"))["internal_replication_jobs"] is None
 
 
@@ -116,14 +116,14 @@ def test_a_copy_that_vanishes_meanwhile(cluster):
 
 
 @pytest.mark.parametrize("version", ["1.0.0", "2.0.0", "3.4.3"])
-def test_a_recording_answers_as_the_node_does(version):
+def test_a_recording_responds_as_the_node_does(version):
     cluster = Cluster(version=version).add("default/db")
     cluster.write(C, 3, "default/db")
     cluster.copy(C, "default/db")["seq"] += 2  # a change of security
     cluster.jobs[C] = 2
     asked = Node(cluster.connect({"host": "10.0.0.3"}), "127.0.0.1", 5984, C)
     recorded = Node(copies.RecordedClient(record(cluster)), "127.0.0.1", 5984)
-    assert recorded.look() == asked.look()
+    assert recorded.observe() == asked.observe()
     assert recorded.name == C and recorded.cloudant == (version == "2.0.0")
     assert recorded.maps() == json.loads(json.dumps(asked.maps()))
     for shard in (SHARD, Cluster.shard("none")):

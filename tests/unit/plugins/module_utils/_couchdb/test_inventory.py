@@ -29,7 +29,7 @@ def read(client):
         ("3.5.0", 64000000, {"max_document_size": "64000000"}),
     ],
 )
-def test_every_release_tells_what_it_holds(monkeypatch, version, limit, settings):
+def test_every_version_reports_what_it_holds(monkeypatch, version, limit, settings):
     monkeypatch.setattr(database_api, "DBS_INFO_BATCH", 2)
     couch = Couch("old", version)
     couch.settings = settings

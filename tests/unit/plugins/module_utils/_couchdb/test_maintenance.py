@@ -172,14 +172,14 @@ def test_a_flag_without_effect_is_a_failure_and_leaves_no_trace(changes, former,
     with pytest.raises(FleetError) as caught:
         ensure(connect, **changes)
     assert caught.value.facts["reason"] == "no-effect" and caught.value.facts["changed"] is False
-    assert words in str(caught.value) and "/_up says ok" in str(caught.value)
+    assert words in str(caught.value) and "/_up reports ok" in str(caught.value)
     assert nodes[0].flag == dict(former, elsewhere=None)
     assert writes(nodes)[-1][1:] == (
         ("DELETE", key(ONE, "cloudant"), None) if former == UNSET else ("PUT", key(ONE, "cloudant"), "false")
     )
 
 
-def test_a_flag_that_is_there_already_and_does_nothing_is_told_in_check_mode_too():
+def test_a_flag_that_is_there_already_and_does_nothing_is_reported_in_check_mode_too():
     nodes, connect = fake_cluster(reads="elsewhere")
     nodes[0].flag = {"couchdb": "true", "cloudant": "true", "elsewhere": None}
     for check_mode in (True, False):
@@ -226,7 +226,7 @@ def test_the_status_of_another_node_is_no_proof():
     assert writes(nodes) == []
 
 
-def test_a_node_whose_status_cannot_be_asked_is_changed_and_not_called_done():
+def test_a_node_whose_status_cannot_be_queried_is_changed_and_not_called_done():
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = "true"
     behind_a_wall = nodes[0].ask
@@ -255,7 +255,7 @@ def test_a_node_that_is_down_cannot_be_set_through_a_peer():
     assert caught.value.facts["reason"] == "node-down"
 
 
-def test_a_name_that_is_not_told_has_to_be_given():
+def test_a_name_that_is_not_reported_has_to_be_given():
     nodes, connect = fake_cluster(version="2.0.0")
     nodes[0].host = "127.0.0.1"
     with pytest.raises(FleetError) as caught:
@@ -277,7 +277,7 @@ def test_a_peer_has_to_see_the_flag():
     ]
 
 
-def test_an_island_is_not_taken_out_of_service_behind_the_back_of_its_peers():
+def test_an_isolated_node_is_not_taken_out_of_service_behind_the_back_of_its_peers():
     nodes, connect = fake_cluster()
     nodes[0].cut = {TWO, THREE}
     for check_mode in (True, False):
@@ -288,7 +288,7 @@ def test_an_island_is_not_taken_out_of_service_behind_the_back_of_its_peers():
 
 
 @pytest.mark.parametrize("state", ["enabled", "disabled"])
-def test_an_island_is_not_seen_by_its_peers(state):
+def test_an_isolated_node_is_not_seen_by_its_peers(state):
     nodes, connect = fake_cluster()
     nodes[0].cut = {TWO, THREE}
     nodes[0].flag["couchdb"] = "true"
@@ -407,7 +407,7 @@ def test_balancers_let_go_of_a_node_before_it_leaves_the_cluster():
 
 @pytest.mark.parametrize("check_mode", [True, False])
 @pytest.mark.parametrize("seen", [row("UP", "L4OK", None), row("UP", "L6OK", None), row("no check", None, None)])
-def test_a_balancer_that_does_not_ask_the_node_is_told_before_anything_is_changed(seen, check_mode):
+def test_a_balancer_that_does_not_query_the_node_is_reported_before_anything_is_changed(seen, check_mode):
     nodes, connect = fake_cluster()
     clock = Clock()
     with pytest.raises(FleetError) as caught:
@@ -431,7 +431,7 @@ def test_a_node_that_cannot_write_its_configuration_is_set_until_its_next_start(
 
 
 @pytest.mark.parametrize("reason", ["credentials", "match"])
-def test_a_balancer_that_will_never_answer_keeps_no_node_waiting(reason):
+def test_a_balancer_that_will_never_respond_keeps_no_node_waiting(reason):
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = "true"
     clock = Clock()
@@ -449,7 +449,7 @@ def test_a_balancer_that_will_never_answer_keeps_no_node_waiting(reason):
         ([FleetError("refused", reason="unreachable")], "couchdbs", "unreachable"),
     ],
 )
-def test_what_is_wrong_with_the_options_is_told_before_anything_is_changed(rows, backend, reason):
+def test_what_is_wrong_with_the_options_is_reported_before_anything_is_changed(rows, backend, reason):
     nodes, connect = fake_cluster()
     for check_mode in (True, False):
         clock = Clock()
@@ -459,7 +459,7 @@ def test_what_is_wrong_with_the_options_is_told_before_anything_is_changed(rows,
     assert writes(nodes) == []
 
 
-def test_a_node_comes_back_though_a_balancer_cannot_be_asked_at_first():
+def test_a_node_comes_back_though_a_balancer_cannot_be_queried_at_first():
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = "true"
     clock = Clock()
@@ -467,7 +467,7 @@ def test_a_node_comes_back_though_a_balancer_cannot_be_asked_at_first():
     found = ensure_behind(clock, balancer(clock, refused, refused, row("UP")), connect, "disabled")
     assert found["changed"] and found["seconds"] == 2.0
     clock = Clock()
-    with pytest.raises(FleetError, match=r"seconds: refused\. Expected: /_up says maintenance_mode") as caught:
+    with pytest.raises(FleetError, match=r"seconds: refused\. Expected: /_up reports maintenance_mode") as caught:
         nodes[0].flag["couchdb"] = "true"
         ensure_behind(clock, balancer(clock, refused), connect, "enabled", wait=2)
     assert caught.value.facts["seen"]["balancers"][0]["error"] == str(refused)
@@ -480,7 +480,7 @@ def test_a_seeding_node_has_left_maintenance_and_is_not_up_yet():
     found = ensure(connect, Clock({3.0: lambda: status.__setitem__(0, "ok")}), state="disabled")
     assert not found["changed"] and found["seconds"] == 3.0
     status[0] = "seeding"
-    with pytest.raises(FleetError, match="says seeding") as caught:
+    with pytest.raises(FleetError, match="reports seeding") as caught:
         ensure(connect, state="disabled", wait=5)
     assert caught.value.facts["changed"] is False and "was not touched" in str(caught.value)
 

@@ -51,7 +51,7 @@ def test_all_of_a_recorded_node():
     }
 
 
-def test_release_and_status_need_no_credentials():
+def test_version_and_status_need_no_credentials():
     transport = Transport(recorded("root", "up"))
     found = couchdb_node.read_node(client_of(transport), "db", ["version", "up"])
     assert found["version"] == "3.4.3" and found["up"] == {"status": "ok", "code": 200}
@@ -75,32 +75,32 @@ ADDRESSES = {"db1.example.com": ["10.0.0.1"], "db2.example.com": ["10.0.0.2"], "
         (["a@db1.example.com", "b@db1.example.com"], "db1.example.com", None),
     ],
 )
-def test_a_name_that_the_release_does_not_tell_is_the_only_member_at_the_host(members, host, expected):
+def test_a_name_that_the_version_does_not_report_is_the_only_member_at_the_host(members, host, expected):
     membership = {"GET /_membership": answer({"all_nodes": members, "cluster_nodes": members})}
     client = client_of(Transport(dict(welcome("2.0.0", vendor=CLOUDANT), **membership)))
     assert couchdb_node.own_name(client, host, lambda name: ADDRESSES.get(name, [])) == expected
 
 
-def test_a_name_that_the_release_tells_is_believed_without_a_look_at_hosts():
+def test_a_name_that_the_version_reports_is_believed_without_a_look_at_hosts():
     answers = dict(recorded("root"), **{"GET /_node/_local": answer({"name": "couchdb@elsewhere"})})
     assert couchdb_node.own_name(client_of(Transport(answers)), "db") == "couchdb@elsewhere"
 
 
 @pytest.mark.parametrize(("version", "host"), [("2.0.0", "localhost"), ("1.0.0.5-local", "db1.example.com")])
-def test_without_a_name_or_an_interface_nothing_is_asked_for_by_name(version, host):
+def test_without_a_name_or_an_interface_nothing_is_requested_by_name(version, host):
     answers = dict(welcome(version), **{"GET /_membership": answer({"all_nodes": MEMBERS, "cluster_nodes": MEMBERS})})
     found = couchdb_node.read_node(client_of(Transport(answers)), host, ["maintenance", "replication"])
     assert found["maintenance"] is None and found["internal_replication_jobs"] is None
     assert found["name"] == (None if host == "localhost" else MEMBERS[0])
 
 
-def test_a_name_that_is_given_serves_where_nothing_tells_it():
+def test_a_name_that_is_given_serves_where_nothing_reports_it():
     answers = dict(welcome("1.0.0.5-local"), **{"GET /_membership": answer({"all_nodes": MEMBERS, "cluster_nodes": MEMBERS})})
     for host, expected in (("localhost", "cloudant@given"), ("db1.example.com", MEMBERS[0])):
         assert couchdb_node.read_node(client_of(Transport(answers)), host, ["name"], "cloudant@given")["name"] == expected
 
 
-def test_refused_credentials_are_told():
+def test_refused_credentials_are_reported():
     answers = dict(recorded("root"), **{"GET /_membership": recorded("no auth")["GET /_all_dbs"]})
     with pytest.raises(FleetError) as caught:
         couchdb_node.read_node(client_of(Transport(answers)), "db", ["membership"])

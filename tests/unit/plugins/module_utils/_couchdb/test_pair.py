@@ -39,7 +39,7 @@ def test_several_are_answered_by_name_and_so_many_at_once():
     assert found["changed"] and found["warnings"] == ["of a", "of b", "of c", "of d"] and max(most) == 2
 
 
-def test_one_that_fails_is_told_when_the_others_are_done():
+def test_one_that_fails_is_reported_when_the_others_are_done():
     def answer(params, _tell):
         if params["database"] == "b":
             raise FleetError("no such thing", reason="not-found")
@@ -60,7 +60,7 @@ def test_many_failures_are_enough():
     assert "10 of 50 databases failed, and 40 were not started" in str(caught.value)
 
 
-def test_progress_is_told_of_all_and_of_one_at_work(monkeypatch):
+def test_progress_is_reported_all_and_of_one_at_work(monkeypatch):
     monkeypatch.setattr(pair, "PROGRESS_INTERVAL", 0.01)
     told, enough = [], threading.Event()
 

@@ -95,7 +95,7 @@ def test_a_job_is_begun_once(clusters):
     assert len(clusters.changes()) == 1
 
 
-def test_passwords_are_in_a_header_that_old_releases_understand_and_nowhere_else(clusters):
+def test_passwords_are_in_a_header_that_old_versions_understand_and_nowhere_else(clusters):
     found = clusters.ask()
     document = clusters.jobs.bodies[NAME]
     for end, url in (("source", SOURCE), ("target", TARGET)):
@@ -137,7 +137,7 @@ def test_check_mode_begins_nothing(clusters):
     assert clusters.changes() == [] and "new" not in clusters.new.databases
 
 
-def test_refused_documents_are_told_of_a_job_that_says_it_is_completed(clusters):
+def test_refused_documents_are_reported_a_job_that_says_it_is_completed(clusters):
     clusters.new.add("new")
     clusters.ask()
     clusters.told(COMPLETED)
@@ -154,7 +154,7 @@ def test_refused_documents_are_told_of_a_job_that_says_it_is_completed(clusters)
     assert "new rejected 5 documents" in found["warnings"][0] and "since_seq" in found["warnings"][0]
 
 
-def test_what_is_pending_is_asked_from_the_source_which_knows(clusters):
+def test_what_is_pending_is_queried_from_the_source_which_knows(clusters):
     clusters.ask()
     clusters.told(RUNNING)
     found = clusters.ask()
@@ -210,7 +210,7 @@ def test_a_job_of_somebody_else_is_joined_if_it_is_the_same(clusters, job, joine
         ({"_replication_state": "error", "_replication_state_reason": "timeout"}, "error", "timeout"),
     ],
 )
-def test_without_a_scheduler_the_document_tells(document, state, error):
+def test_without_a_scheduler_the_document_reports(document, state, error):
     """Cloudant Local 1.1 has the API of 2.0."""
     clusters = Clusters(old="1.0.0.5-local", new="2.0.0")
     clusters.new.add("new")
@@ -304,7 +304,7 @@ def test_a_round_that_began_before_is_joined_and_followed_by_another_where_it_ca
     assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
 
 
-def test_what_was_refused_is_read_anew_and_counted_once(clusters):
+def test_what_was_refused_is_read_again_and_counted_once(clusters):
     """From 3.0 on, a job adds what earlier ones were refused: after a round that heals it, the number is the same."""
     clusters.new.add("new")
     clusters.ask()
@@ -328,7 +328,7 @@ def test_a_sequence_that_is_given_is_read_from_each_time(clusters):
 
 
 @pytest.mark.parametrize(("job", "seconds"), [(RUNNING, 400), (CRASHING, 100)])
-def test_a_job_that_does_not_get_on_is_a_failure_and_stays(clusters, job, seconds):
+def test_a_job_that_stalls_is_a_failure_and_stays(clusters, job, seconds):
     clusters.events = [lambda: clusters.told(job)]
     with pytest.raises(FleetError) as caught:
         clusters.ask(state="completed")
@@ -336,7 +336,7 @@ def test_a_job_that_does_not_get_on_is_a_failure_and_stays(clusters, job, second
     assert seconds <= clusters.time < seconds + 10 and NAME in clusters.jobs.bodies
 
 
-def test_a_job_that_crashes_again_and_again_does_not_get_on(clusters):
+def test_a_job_that_crashes_again_and_again_stalls(clusters):
     """It runs for a moment each time, from its last checkpoint, and its numbers come and go."""
     clusters.events = [lambda job=job: clusters.told(job) for _time in range(200) for job in (RUNNING, CRASHING)]
     with pytest.raises(FleetError):
@@ -344,7 +344,7 @@ def test_a_job_that_crashes_again_and_again_does_not_get_on(clusters):
     assert clusters.time < 420
 
 
-def test_a_job_that_gets_on_may_take_as_long_as_it_needs(clusters):
+def test_a_job_that_progresses_may_take_as_long_as_it_needs(clusters):
     clusters.new.add("new")
 
     def at(number):
@@ -355,7 +355,7 @@ def test_a_job_that_gets_on_may_take_as_long_as_it_needs(clusters):
     assert clusters.ask(state="completed")["state"] == "completed" and clusters.time > 2000
 
 
-def test_one_that_crashed_is_begun_anew_for_it_would_wait_for_hours(clusters):
+def test_one_that_crashed_is_restarted_for_it_would_wait_for_hours(clusters):
     clusters.new.add("new")
     clusters.ask()
     clusters.told(CRASHING)
@@ -369,7 +369,7 @@ def test_a_continuous_job_is_never_completed(clusters):
         clusters.ask(state="completed", continuous=True)
 
 
-def test_the_jobs_of_others_are_asked_for_once(clusters):
+def test_the_jobs_of_others_are_requested_once(clusters):
     for name in ("a", "b", "c"):
         clusters.old.add(name)
     found = clusters.ask(database=None, target_database=None, databases=["a", "b", "c"])

@@ -104,7 +104,7 @@ def test_the_netrc_of_the_user_adds_no_credentials(server, monkeypatch, tmp_path
 
 def test_a_redirection_is_not_followed(server):
     server.elsewhere = "http://127.0.0.1:{0}/other".format(server.server_port)
-    with pytest.raises(FleetError, match="answers 302"):
+    with pytest.raises(FleetError, match="returned 302"):
         client_of(server).up()
     assert server.seen == [("/_up", None)]
 
@@ -127,7 +127,7 @@ def tls_server(server):
 
 @pytest.mark.skipif(not hasattr(ssl, "create_default_context"), reason="Python before 2.7.9")
 @pytest.mark.parametrize("secure", [False, True])
-def test_the_authorities_of_the_host_are_read_once_and_for_https_only(request, monkeypatch, secure):
+def test_the_ca_certificates_of_the_host_are_read_once_and_for_https_only(request, monkeypatch, secure):
     read, really = [], ssl.create_default_context
     monkeypatch.setattr(connection, "_contexts", {})
     monkeypatch.setattr(ssl, "create_default_context", lambda **options: read.append(options) or really(**options))
@@ -137,7 +137,7 @@ def test_the_authorities_of_the_host_are_read_once_and_for_https_only(request, m
     assert len(read) == int(secure) and len(asked.seen) == 3
 
 
-def test_a_certificate_that_is_not_trusted_is_told(tls_server):
+def test_a_certificate_that_is_not_trusted_is_reported(tls_server):
     with pytest.raises(FleetError) as caught:
         client_of(tls_server, ssl=True).up()
     assert caught.value.facts["reason"] == "tls" and tls_server.seen == []
@@ -153,7 +153,7 @@ def test_an_authority_of_ones_own_is_trusted(tls_server):
     assert client_of(tls_server, ssl=True, ca_path=trusted).up()["status"] == "ok"
 
 
-def test_plain_http_where_https_is_expected_is_told(server):
+def test_plain_http_where_https_is_expected_is_reported(server):
     with pytest.raises(FleetError) as caught:
         client_of(server, ssl=True).up()
     assert caught.value.facts["reason"] in ("tls", "unreachable")

@@ -116,7 +116,7 @@ def test_jobs_that_wait_forbid_it(cluster):
     assert not found["in_sync"] and not found["behind"] and found["jobs"][B] == 3
 
 
-def test_a_release_that_tells_no_jobs_is_judged_by_its_copies():
+def test_a_version_that_reports_no_jobs_is_judged_by_its_copies():
     cluster = Cluster(version="1.0.0").add("db")
     assert compare(cluster)["in_sync"] and compare(cluster)["jobs"] == {A: None, B: None, C: None}
     cluster.write(A)
@@ -194,7 +194,7 @@ def test_a_change_of_security_is_no_change_of_a_document(cluster):
     assert (pair["at"], pair["wanted"]) == (10, 12)
 
 
-def test_the_last_change_is_asked_for_once_as_long_as_nothing_changes(cluster):
+def test_the_last_change_is_requested_once_as_long_as_nothing_changes(cluster):
     cluster.copy(A)["seq"] += 1
     cluster.jobs[B] = 1
     compare(cluster, wait=5)
@@ -242,7 +242,7 @@ def test_a_cluster_under_load_fails_when_the_node_does_not_follow(cluster):
     assert not found["in_sync"] and found["seconds"] == 60
 
 
-def test_a_copy_that_is_made_anew_while_it_waits_is_noted_anew(cluster):
+def test_a_copy_that_is_recreated_while_it_waits_is_noted_again(cluster):
     def made_anew():
         cluster.on_sleep = lambda: None
         cluster.copies[C, cluster.shard("db")] = cluster.fresh(seq=3)
@@ -289,7 +289,7 @@ def test_an_old_checkpoint_without_history_does_not_count(cluster):
     assert compare(cluster)["pairs"]["done"] == 0
 
 
-def test_an_answer_without_identity_is_refused(cluster):
+def test_a_response_without_identity_is_refused(cluster):
     cluster.copy(B)["uuid"] = None
     assert "node_local_port" in str(refusal(cluster))
 
@@ -302,7 +302,7 @@ def test_a_database_is_chosen_by_name(cluster):
     assert refusal(cluster, databases=["db", "none"]).facts["reason"] == "not-found"
 
 
-def test_cloudant_is_asked_by_the_names_of_its_hosts_and_maps():
+def test_cloudant_is_queried_by_the_names_of_its_hosts_and_maps():
     cluster = Cluster(version="2.0.0").add("default/metrics")
     assert compare(cluster, databases=["metrics"], wait=10)["pairs"] == {"done": 8, "total": 8}
     cluster.write(A, database="default/metrics")
@@ -310,20 +310,20 @@ def test_cloudant_is_asked_by_the_names_of_its_hosts_and_maps():
     assert found["behind"][0]["database"] == "metrics" and not found["in_sync"]
 
 
-def test_a_name_can_be_given_where_no_host_tells_it():
+def test_a_name_can_be_given_where_no_host_reports_it():
     cluster = Cluster(["cloudant@db1.example", "cloudant@db2.example"], version="2.0.0").add("default/metrics")
     client = cluster.connect({"host": "db1.example"})
     node = sync.Node(client, "10.9.9.9", 5984, "cloudant@db1.example")
     cluster.jobs["cloudant@db1.example"] = 3
-    found = node.look()
+    found = node.observe()
     assert found["name"] == node.name == "cloudant@db1.example" and found["internal_replication_jobs"] == 3
-    assert sync.Node(client, "db2.example", 5984, "cloudant@db1.example").look()["name"] == "cloudant@db2.example"
+    assert sync.Node(client, "db2.example", 5984, "cloudant@db1.example").observe()["name"] == "cloudant@db2.example"
 
 
-def test_jobs_are_not_asked_for_by_a_name_that_is_no_longer_the_nodes():
+def test_jobs_are_not_requested_by_a_name_that_is_no_longer_the_nodes():
     cluster = Cluster(["cloudant@db1.example", "cloudant@db2.example"], version="2.0.0").add("default/metrics")
     node = sync.Node(cluster.connect({"host": "db1.example"}), "10.9.9.9", 5984, "cloudant@former.example")
-    assert node.look()["internal_replication_jobs"] is None
+    assert node.observe()["internal_replication_jobs"] is None
 
 
 def test_nodes_that_know_different_databases_are_not_in_sync(cluster):
@@ -367,14 +367,14 @@ def test_a_cluster_that_is_not_whole_does_not_pass(cluster):
     assert "member-down" in {problem["id"] for problem in refusal(cluster).facts["problems"]}
 
 
-def test_every_member_has_to_be_asked(cluster):
+def test_every_member_has_to_be_queried(cluster):
     assert "member-count-differs" in {
         problem["id"] for problem in refusal(cluster, nodes=[{"host": "10.0.0.3", "port": 1, "name": None}]).facts["problems"]
     }
     assert refusal(cluster, nodes=[]).facts["reason"] == "members"
 
 
-def test_a_peer_that_cannot_be_asked_is_a_failure(cluster):
+def test_a_peer_that_cannot_be_queried_is_a_failure(cluster):
     def down(node):
         raise FleetError("http://10.0.0.2:5984 does not answer: refused", reason="unreachable")
 
@@ -422,7 +422,7 @@ def test_a_copy_that_is_lost_while_it_waits_is_behind(cluster):
     assert {pair["at"] for pair in compare(cluster, wait=2)["behind"]} == {None}
 
 
-def test_the_cluster_is_left_alone_longer_than_it_is_asked():
+def test_the_cluster_is_left_alone_longer_than_it_is_queried():
     now = [0.0]
 
     class Slow(object):
@@ -430,7 +430,7 @@ def test_the_cluster_is_left_alone_longer_than_it_is_asked():
         behind = ()
         looks = 0
 
-        def look(self):
+        def observe(self):
             self.looks += 1
             now[0] += 5.0
             return self
@@ -448,7 +448,7 @@ def test_the_cluster_is_left_alone_longer_than_it_is_asked():
     assert pauses == [15.0, 15.0, 5.0] and slow.looks == 4
 
 
-def test_copies_that_lag_are_pushed_once_where_the_release_can(cluster):
+def test_copies_that_lag_are_pushed_once_where_the_version_can(cluster):
     cluster.add("other")
     cluster.write(A)
     found = compare(cluster, wait=10)
@@ -463,7 +463,7 @@ def test_what_was_pushed_is_seen_at_the_next_look(cluster):
     assert found["in_sync"] and found["seconds"] == 2
 
 
-def test_nobody_is_told_to_push_in_check_mode_nor_where_all_is_in_sync(cluster):
+def test_no_sync_is_started_in_check_mode_nor_where_all_is_in_sync(cluster):
     assert compare(cluster, wait=10)["in_sync"]
     cluster.write(A)
     found = compare(cluster, check_mode=True, wait=10)
@@ -471,7 +471,7 @@ def test_nobody_is_told_to_push_in_check_mode_nor_where_all_is_in_sync(cluster):
     assert not [asked for asked in cluster.asked if asked[1] == "sync_shards"]
 
 
-def test_an_older_release_is_waited_for(cluster):
+def test_an_older_version_is_waited_for(cluster):
     cluster.version = "2.3.0"
     cluster.write(A)
     assert not compare(cluster, wait=4)["in_sync"]

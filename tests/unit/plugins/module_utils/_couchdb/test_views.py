@@ -64,7 +64,7 @@ class Building(object):
         return found["databases"]["t/one"]
 
 
-def test_what_is_not_built_is_asked_for():
+def test_what_is_not_built_is_requested():
     building = Building()
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
     assert building.server.asked.count(VIEWED) == 1 and len(building.server.asked) == 5
@@ -77,14 +77,14 @@ def test_what_is_built_is_left_alone_and_check_mode_builds_nothing():
 
 
 @pytest.mark.parametrize("late", [LATE, FleetError("Read timed out", reason="unreachable")])
-def test_one_waits_as_long_as_it_gets_on(late):
+def test_one_waits_as_long_as_it_progresses(late):
     left = [pending(number) for number in range(100, 0, -1)]
     building = Building(**{INFO: left, VIEWED: [late] * 90 + [BUILT]})
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
     assert building.time == 180
 
 
-def test_one_that_does_not_get_on_or_cannot_be_built_is_told_and_no_failure():
+def test_one_that_stalls_or_cannot_be_built_is_reported_and_no_failure():
     building = Building(**{VIEWED: LATE})
     found = building.run()
     assert "timeout" in found["failures"]["_design/app"] and 60 <= building.time < 65 and not found["changed"]
@@ -92,7 +92,7 @@ def test_one_that_does_not_get_on_or_cannot_be_built_is_told_and_no_failure():
     assert "erlang" in found["failures"]["_design/app"]
 
 
-def test_a_release_that_does_not_tell_what_is_left_is_asked_all_the_same():
+def test_a_version_that_does_not_report_what_is_left_is_queried_all_the_same():
     silent = answer({"name": "x", "view_index": {"updater_running": False}})
     building = Building(**{INFO: silent})
     assert building.run()["changed"] and VIEWED in building.server.asked

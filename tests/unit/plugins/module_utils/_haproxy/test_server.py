@@ -128,13 +128,13 @@ def test_check_mode_changes_nothing_and_refuses_what_would_be_refused(ensure):
     assert not ensure(HAProxy(admin=False, data1="drain"), "drain", check_mode=True)["changed"]
 
 
-def test_a_page_that_allows_no_changes_is_told(ensure):
+def test_a_page_that_allows_no_changes_is_reported(ensure):
     with pytest.raises(FleetError, match="does not allow changes") as caught:
         ensure(HAProxy(admin=False), "drain")
     assert caught.value.facts["reason"] == "denied"
 
 
-def test_what_haproxy_does_not_do_is_told(ensure, monkeypatch):
+def test_what_haproxy_does_not_do_is_reported(ensure, monkeypatch):
     balancer = HAProxy()
     monkeypatch.setattr(balancer, "act", lambda _name, _state: "ERRP")
     with pytest.raises(FleetError, match="did not set the state: ERRP") as caught:
@@ -152,7 +152,7 @@ def test_a_state_that_is_not_seen_afterwards_is_a_failure(ensure, state):
 
 
 @pytest.mark.parametrize(("changes", "reason"), [({"backend": "influx"}, "backend"), ({"server": ["data3"]}, "match")])
-def test_an_unknown_backend_or_server_is_told(ensure, changes, reason):
+def test_an_unknown_backend_or_server_is_reported(ensure, changes, reason):
     with pytest.raises(FleetError) as caught:
         ensure(HAProxy(), "drain", **changes)
     assert caught.value.facts["reason"] == reason
@@ -182,7 +182,7 @@ def test_a_server_that_is_ready_has_to_come_up(ensure):
 def test_a_socket_does_the_same(ensure, monkeypatch, admin, reason):
     balancer = HAProxy(admin=admin)
     for module in (server, statistics):
-        monkeypatch.setattr(module, "ask_socket", lambda _params, command: balancer.command(command))
+        monkeypatch.setattr(module, "query_socket", lambda _params, command: balancer.command(command))
     socket = {"url": None, "socket": "/run/haproxy/admin.sock"}
     if reason:
         for check_mode in (True, False):

@@ -86,7 +86,7 @@ def test_which_servers_take_requests(status, weight, out, up):
     assert (haproxy.is_out(a_server(status, weight)), haproxy.is_up(a_server(status, weight))) == (out, up)
 
 
-def test_what_haproxy_2_6_tells_of_nodes_in_maintenance(rows):
+def test_what_haproxy_2_6_reports_nodes_in_maintenance(rows):
     servers = by_name(rows, "couchdbs")
     assert [haproxy.describe(servers[name]) for name in sorted(servers)] == [
         "couchdb1 (127.0.0.11:5984) UP L7OK/200",
@@ -127,8 +127,8 @@ def test_numbers_are_numbers_and_names_are_not():
         ('<!DOCTYPE HTML PUBLIC "-//W3C//DTD HTML 4.01">', "stats uri"),
         ("", "stats uri"),
         ("Unknown command, but maybe one of the following", "stats socket"),
-        (OLD[:-40], "cut off"),
-        (OLD.replace("dbfarm,BACKEND,0", "dbfarm,BACKEND"), "cut off"),
+        (OLD[:-40], "truncated"),
+        (OLD.replace("dbfarm,BACKEND,0", "dbfarm,BACKEND"), "truncated"),
     ],
 )
 def test_what_is_no_statistics_is_refused(text, words):
@@ -137,7 +137,7 @@ def test_what_is_no_statistics_is_refused(text, words):
     assert caught.value.facts["reason"] == "server" and "http://lb/stats" in str(caught.value)
 
 
-def test_an_unknown_backend_is_told_with_the_known_ones(rows):
+def test_an_unknown_backend_is_reported_with_the_known_ones(rows):
     with pytest.raises(FleetError, match="couchdbs, other") as caught:
         haproxy.servers(rows, "couchdb")
     assert caught.value.facts["reason"] == "backend"
@@ -231,7 +231,7 @@ def test_the_overview_of_all(rows):
     ]
 
 
-def test_an_old_release_counts_sessions_where_it_has_no_requests():
+def test_an_old_version_counts_sessions_where_it_has_no_requests():
     found = haproxy.overview(haproxy.parse(OLD))
     assert found["frontends"][0]["requests"] == 190
     assert found["backends"][0]["requests"] == 99
@@ -265,7 +265,7 @@ def page(monkeypatch, status=200, text=OLD, **changes):
     return rows, request, settings
 
 
-def test_the_page_is_asked_for_csv(monkeypatch):
+def test_the_page_is_requested_csv(monkeypatch):
     rows, request, settings = page(monkeypatch)
     assert rows == haproxy.parse(OLD)
     assert request.url == "http://lb:8404/_haproxy_stats;csv"
@@ -292,7 +292,7 @@ def test_certificates_are_verified(monkeypatch, changes, expected):
 @pytest.mark.parametrize(
     ("status", "changes", "reason", "words"),
     [
-        (401, {}, "credentials", "asks for a user"),
+        (401, {}, "credentials", "requires a user"),
         (401, {"username": "haproxy_stat", "password": "pass-word-1"}, "credentials", "refuses the user"),
         (302, {}, "server", "status 302"),
         (503, {}, "server", "stats uri"),
@@ -312,7 +312,7 @@ def test_a_url_is_one_and_holds_no_user(monkeypatch, url):
     assert "pass-word-1" not in str(caught.value)
 
 
-def test_a_page_that_nobody_serves_is_told():
+def test_a_page_that_nobody_serves_is_reported():
     with contextlib.closing(socket.socket()) as free:
         free.bind(("127.0.0.1", 0))
         url = "http://127.0.0.1:{0}/stats".format(free.getsockname()[1])
@@ -329,7 +329,7 @@ def folder():
     shutil.rmtree(path)
 
 
-def test_the_socket_is_asked(folder):
+def test_the_socket_is_queried(folder):
     path = os.path.join(folder, "admin.sock")
     listener = socket.socket(socket.AF_UNIX)
     listener.bind(path)
@@ -353,7 +353,7 @@ def test_the_socket_is_asked(folder):
     assert asked == [b"show stat\n"] and rows == haproxy.parse(OLD)
 
 
-def test_a_missing_socket_is_told(folder):
-    with pytest.raises(FleetError, match=r"none.sock does not answer") as caught:
+def test_a_missing_socket_is_reported(folder):
+    with pytest.raises(FleetError, match=r"none.sock does not respond") as caught:
         haproxy.read(dict(PARAMS, url=None, socket=os.path.join(folder, "none.sock")))
     assert caught.value.facts["reason"] == "unreachable"

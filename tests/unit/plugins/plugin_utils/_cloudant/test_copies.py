@@ -121,7 +121,7 @@ def of_a_stranger(cluster: Any) -> None:
         (of_a_stranger, {"reason": "shards"}),
     ],
 )
-def test_recordings_tell_what_cloudant_sync_sees(
+def test_recordings_report_what_cloudant_sync_sees(
     cluster: Any, happened: Callable[[Any], None], outcome: Result
 ) -> None:
     happened(cluster)
@@ -153,7 +153,7 @@ def test_what_the_earlier_recordings_saw_has_to_have_arrived(cluster: Any) -> No
     assert not compared(earlier, later, C)["in_sync"], "the wrong way round it proves nothing, and says so"
 
 
-def test_a_copy_made_anew_between_the_two_is_behind(cluster: Any) -> None:
+def test_a_copy_recreated_between_the_two_is_behind(cluster: Any) -> None:
     earlier = recorded(cluster)
     made_anew(cluster)
     assert compared(recorded(cluster), earlier, C)["pairs"] == {"done": 4, "total": 8}
@@ -238,7 +238,7 @@ def gone(cluster: Any) -> None:
         (gone, "is missing"),
     ],
 )
-def test_a_node_alone_is_compared_with_itself(change: Callable[[Any], None], words: str) -> None:
+def test_a_single_node_is_compared_with_itself(change: Callable[[Any], None], words: str) -> None:
     cluster = alone()
     [before] = recorded(cluster, sole=True)
     assert not shares(before) and counted(before) == {"sole_copies": 4, "documents": 20}

@@ -69,7 +69,7 @@ def found(one: dict[str, Any], cluster: dict[str, Any] | None = None, **changes:
     return ids(preflight.preflight(one, cluster=HEALTHY if cluster is None else cluster, **values))
 
 
-def test_each_member_answers_where_its_own_variables_say() -> None:
+def test_each_member_responds_where_its_own_variables_say() -> None:
     hostvars = {
         "db1": {"ansible_host": "10.0.0.1"},
         "db2": {"ansible_host": "10.0.0.2", "cloudant_db_host": "db2.lan", "cloudant_db_port": "6984"},
@@ -99,11 +99,11 @@ def test_a_node_whose_change_began_may_be_without_its_service() -> None:
         ({"msg": "no source has it"}, [("rollback-none", "blocker")]),
     ],
 )
-def test_a_way_back_that_cannot_be_had_is_found(way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
+def test_a_rollback_that_cannot_be_had_is_found(way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
     assert ids(checks.of_way_back(way_back)) == expected
 
 
-def test_settings_in_the_files_of_the_release_are_missed_beforehand() -> None:
+def test_settings_in_the_files_of_the_version_are_missed_beforehand() -> None:
     said = """??5?????? c /opt/couchdb/etc/local.ini
 missing     /opt/couchdb/etc/default.d/README
 ??5??????   /opt/couchdb/etc/default.ini
@@ -145,7 +145,7 @@ def test_a_long_list_of_weatherreport_is_cut() -> None:
         {"msg": "[Errno 2] No such file or directory: b'weatherreport'"},
     ],
 )
-def test_what_weatherreport_has_no_complaint_about_is_no_finding(result: dict[str, Any]) -> None:
+def test_what_weatherreport_accepts_is_no_finding(result: dict[str, Any]) -> None:
     assert weatherreport.of_weather(result) == []
 
 
@@ -157,7 +157,7 @@ def test_a_node_is_what_it_says() -> None:
 
 
 @pytest.mark.parametrize("running", ["3.3.3", "3.4.3"])
-def test_a_change_under_way_goes_on_from_where_it_began_and_comes_first(running: str) -> None:
+def test_a_change_under_way_resumes_from_where_it_began_and_comes_first(running: str) -> None:
     one = node(answer={**ANSWER, "version": running}, note=NOTE)
     assert (one["version"], one["running"]) == ("3.3.3", running)
     assert detection.summary(one, {}, "east", 3)["rank"] == -1
@@ -182,7 +182,7 @@ def test_a_swap_that_did_not_end_is_a_change_under_way(swap: dict[str, Any] | No
     assert bool(one["resume"]) is under_way
 
 
-def test_the_last_change_is_the_one_that_brought_the_release() -> None:
+def test_the_last_change_is_the_one_that_brought_the_version() -> None:
     backups = ["couchdb-3.2.1-3.3.3", "couchdb-3.3.3-3.4.3", "influxdb-1.3.9-1.4.3"]
     one = node(state={**LOOK["state"], "backups": backups})
     assert detection.kept(one)["last"] == {"id": "couchdb-3.2.1-3.3.3", "source": "3.2.1", "target": "3.3.3"}
@@ -220,9 +220,7 @@ def problem(id_: str, *nodes: str) -> dict[str, Any]:
         (node(note={**NOTE, "to": "3.4.2"}), {}, ("swap-unfinished", "error")),
     ],
 )
-def test_what_speaks_against_the_upgrade_is_found(
-    one: dict[str, Any], changes: dict[str, Any], expected: tuple[str, str]
-) -> None:
+def test_blockers_are_found(one: dict[str, Any], changes: dict[str, Any], expected: tuple[str, str]) -> None:
     assert found(one, **changes) == [expected]
 
 
@@ -255,7 +253,7 @@ def test_security_that_changed_is_named_and_new_databases_are_nobodys_loss() -> 
     assert deprecated.changed_security(before, after) == ["a"]
 
 
-def test_what_a_user_set_is_carried_over_and_what_the_release_brings_is_not() -> None:
+def test_what_a_user_set_is_carried_over_and_what_the_version_brings_is_not() -> None:
     paths = [f"{ETC}/{name}" for name in ("vm.args", "local.ini", "local.d/10-a.ini", "default.ini", "default.d/x.ini")]
     paths += [f"{ETC}/local.ini.dpkg-dist", f"{ETC}/vm.args.dpkg-old"]
     assert configuration.placed(paths, f"{ETC}/", "/stage") == [
@@ -287,13 +285,13 @@ def test_settings_are_read_as_couchdb_reads_them() -> None:
         ("bind_address = fd00::1", "http://[fd00::1]:5984/"),
     ],
 )
-def test_the_node_itself_is_asked_where_it_listens(settings: str, url: str) -> None:
+def test_the_node_itself_is_queried_where_it_listens(settings: str, url: str) -> None:
     here = configuration.listens_at([ini(f"[chttpd]\n{settings}\n")])
     probe = configuration.ready(here, "3.4.3", 600)
     assert (probe["url"], probe["version"], probe["field"], probe["header"]) == (url, "3.4.3", "version", "Server")
 
 
-def test_a_node_alone_needs_no_balancer_and_is_told_to_be_away() -> None:
+def test_a_single_node_needs_no_balancer_and_reports_downtime() -> None:
     one = {**node(), "nodes": NODES[:1]}
     assert found(one, balancers=[]) == found(one) == [("node-alone", "warning")]
 
@@ -328,7 +326,7 @@ def test_what_would_keep_a_node_from_leaving_is_found_beforehand(result: dict[st
         ("[admins]\na = x\n", "-setcookie monster\n", "3.1.2", []),
     ],
 )
-def test_what_keeps_a_new_release_from_starting_is_found(
+def test_what_keeps_a_new_version_from_starting_is_found(
     settings: str, vm_args: str, target: str, expected: list[str]
 ) -> None:
     found = compatibility.of_start({"files": [ini(settings)], "vm_args": vm_args}, target)
@@ -346,7 +344,7 @@ def test_what_keeps_a_new_release_from_starting_is_found(
         ("3.5.0", "3.3.3", False),
     ],
 )
-def test_a_new_release_is_kept_to_what_the_former_one_reads(former: str, target: str, kept: bool) -> None:
+def test_a_new_version_is_kept_to_what_the_former_one_reads(former: str, target: str, kept: bool) -> None:
     settings = formats.former_formats(former, target)
     told = formats.of_new_formats(former, target)
     assert ids(told) == [("format-one-way", "warning")] * former.startswith("2") + [("format-former", "info")] * kept
@@ -367,7 +365,7 @@ def test_a_new_release_is_kept_to_what_the_former_one_reads(former: str, target:
         ),
     ],
 )
-def test_no_way_back_where_the_former_release_could_not_read_what_was_written(settings: str, refused: str) -> None:
+def test_no_rollback_where_the_former_version_could_not_read_what_was_written(settings: str, refused: str) -> None:
     (found,) = formats.of_written_formats([ini(settings)], "3.3.3", "3.5.0")
     assert (found["id"], found["severity"]) == ("data-format", "error")
     assert refused in found["message"]
@@ -421,12 +419,14 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
 @pytest.mark.parametrize(
     ("releases", "tells"), [(["3.3.3", "3.4.3"], True), (["2.3.1", "3.4.3"], False), (["2.0.0"], False)]
 )
-def test_copies_are_asked_for_on_the_nodes_where_a_release_tells_nobody_else(releases: list[str], tells: bool) -> None:
+def test_copies_are_requested_on_the_nodes_where_a_version_reports_nobody_else(
+    releases: list[str], tells: bool
+) -> None:
     nodes = [{"reached": True, "api_version": release} for release in releases]
     assert health.tells_all({"nodes": [*nodes, {"reached": False}]}) is tells
 
 
-def test_what_was_proved_is_told() -> None:
+def test_what_was_verified_is_reported() -> None:
     assert verification.proved({"pairs": 0, "sole_copies": 0}) == "no databases to compare"
     assert verification.proved({"pairs": 4, "sole_copies": 0}) == "verified 4 replica pairs"
     both = verification.proved({"pairs": 4, "sole_copies": 2})
@@ -438,7 +438,7 @@ def test_what_was_proved_is_told() -> None:
     [
         ({**ANSWER, "up": {"status": "maintenance_mode"}, "version": "3.4.3"}, ""),
         ({**ANSWER, "up": {"status": "maintenance_mode"}}, "The node runs 3.3.3 after the change"),
-        ({**ANSWER, "version": "3.4.3"}, "/_up of the node says ok"),
+        ({**ANSWER, "version": "3.4.3"}, "/_up reports ok"),
         ({"msg": "refused"}, "does not respond: refused"),
     ],
 )
@@ -477,7 +477,7 @@ def test_a_note_that_is_not_there_is_none() -> None:
         ({"a": None}, {"a": 8}, "were not recorded"),
     ],
 )
-def test_an_older_release_is_given_no_format_that_it_need_not_know(
+def test_an_older_version_is_given_no_format_that_it_need_not_know(
     noted: dict[str, Any], now: dict[str, int], refused: str
 ) -> None:
     cluster = {
@@ -498,7 +498,7 @@ def test_an_older_release_is_given_no_format_that_it_need_not_know(
         ({"msg": "refused"}, [], ""),
     ],
 )
-def test_a_node_that_nobody_reaches_is_known_by_its_answer_or_by_being_left_over(
+def test_a_node_that_nobody_reaches_is_known_by_its_response_or_by_being_left_over(
     answer: dict[str, Any], reached: list[int], name: str
 ) -> None:
     nodes = [{"host": f"10.0.0.{one}", "reached": one in reached, "name": f"couchdb@10.0.0.{one}"} for one in (1, 2)]

@@ -50,7 +50,7 @@ def balancer(name: str = "lb1", **changes: Any) -> dict[str, Any]:
     }
 
 
-def look(**changes: Any) -> dict[str, Any]:
+def observe(**changes: Any) -> dict[str, Any]:
     return {
         "package": {"installed": True, "upstream": "2.6.12", "version": "2.6.12-1", "arch": "amd64", "manager": "dpkg"},
         "service": {"exists": True, "active": True},
@@ -97,7 +97,7 @@ def checked(
         ("", ""),
     ],
 )
-def test_the_version_that_a_program_says(text: str, version: str) -> None:
+def test_the_version_that_a_binary_says(text: str, version: str) -> None:
     assert detection.haproxy_release({"stdout": text}) == version
 
 
@@ -148,7 +148,7 @@ def test_a_mark_is_read() -> None:
     assert node()["mark"] == {}
 
 
-def test_a_change_with_an_installer_goes_on_from_the_mark() -> None:
+def test_a_change_with_an_installer_resumes_from_the_mark() -> None:
     mark = records.mark(balancer(), False, CHANGE)
     content = base64.b64encode(json.dumps(mark).encode())
     found = detection.detected(look(), {"service": {}}, {"content": content}, "1.1.0", {"rc": 0})
@@ -159,7 +159,7 @@ def test_a_change_with_an_installer_goes_on_from_the_mark() -> None:
     assert "change" not in records.mark(balancer(), False, PACKAGED)
 
 
-def test_the_release_of_cloudant_local_is_the_one_that_was_installed() -> None:
+def test_the_version_of_cloudant_local_is_the_one_that_was_installed() -> None:
     assert detection.cloudant_release({"content": base64.b64encode(b"1.1.0\n").decode()}) == "1.1.0"
     assert detection.cloudant_release({"msg": "no such file"}) == ""
 
@@ -233,7 +233,7 @@ def test_statistics_that_cannot_be_read_prove_nothing() -> None:
     assert peers.lost(balancer(), balancer(error="no answer"))[0] == "no answer"
 
 
-def test_two_balancers_that_are_well_have_no_findings() -> None:
+def test_two_balancers_that_are_healthy_have_no_findings() -> None:
     assert checked() == []
 
 
@@ -290,18 +290,18 @@ def test_only_the_last_balancer_and_what_may_be_done_without_can_be_accepted() -
     assert {one["id"] for one in found if one["severity"] == "error"} == {"url"}
 
 
-def test_a_node_at_the_target_is_only_asked_whether_it_is_well() -> None:
+def test_a_node_at_the_target_is_only_queried_whether_it_is_healthy() -> None:
     seen = [balancer(), balancer("lb2", error="down")]
     assert checked(target="2.6.12", seen=seen, config_error="no") == []
     assert checked(target="2.6.12", service={"exists": True, "active": False}) == ["service-not-running"]
 
 
-def test_another_revision_of_the_same_release_is_told_of() -> None:
+def test_another_revision_of_the_same_version_is_reported() -> None:
     assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-1"}}) == []
     assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-2"}}) == ["package-revision"]
 
 
-def test_a_balancer_that_a_dead_run_took_out_is_only_asked_for_others() -> None:
+def test_a_balancer_that_a_killed_run_took_out_is_only_requested_others() -> None:
     out = {"mark": {"held": True}, "service": {"exists": True, "active": False}}
     alone = [balancer(holds=False, error="down"), balancer("lb2", error="down")]
     assert checked(**out) == []
@@ -309,7 +309,7 @@ def test_a_balancer_that_a_dead_run_took_out_is_only_asked_for_others() -> None:
     assert checked(**out, seen=alone, target="2.6.12") == []
 
 
-def test_an_interrupted_change_goes_on_to_its_own_target_only() -> None:
+def test_an_interrupted_change_resumes_to_its_own_target_only() -> None:
     resume = {"id": "haproxy-2.6.12-2.6.13", "source": "2.6.12", "target": "2.6.13"}
     assert checked(resume=resume, service={"exists": True, "active": False}) == []
     assert checked(resume=resume, target="2.8.0") == ["swap-unfinished"]
@@ -350,7 +350,7 @@ def test_what_a_watch_saw(outages: list[Any], words: str) -> None:
     assert records.watched(SWAP, {"msg": "no watch"})["notes"][-1] == "The virtual address was not measured: no watch"
 
 
-def test_an_upgrade_and_its_way_back_are_one_change() -> None:
+def test_an_upgrade_and_its_rollback_are_one_change() -> None:
     failed = {**SWAP, "error": "it did not start"}
     back = {**SWAP, "outcome": "restored", "steps": [2], "notes": ["b"]}
     both = records.swaps(failed, back)

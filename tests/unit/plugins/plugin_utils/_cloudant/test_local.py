@@ -101,7 +101,7 @@ def test_the_installer_has_to_fit_the_node(
     assert ids(local.of_installer(offer, package, system)) == expected
 
 
-def test_there_is_no_way_back() -> None:
+def test_there_is_no_rollback() -> None:
     [found] = local.one_way({"version": "1.1.0"})
     assert (found["id"], found["severity"]) == ("one-way", "error") and "1.1.0" in found["message"]
 
@@ -110,9 +110,7 @@ def test_there_is_no_way_back() -> None:
     ("installation", "begun"),
     [({"id": "a", "finished": False}, True), ({"id": "b", "finished": True}, False), (None, False)],
 )
-def test_nothing_leads_back_once_the_old_release_is_uninstalled(
-    installation: dict[str, Any] | None, begun: bool
-) -> None:
+def test_no_rollback_once_the_old_version_is_uninstalled(installation: dict[str, Any] | None, begun: bool) -> None:
     assert local.cut_off({"id": "a"}, installation) == {"id": "a", "one_way": begun}
     assert local.cut_off({}, installation) == {}
 
