@@ -6,3 +6,4 @@ bugfixes:
   - cloudant_to_new_cluster - a run for any batch removes the validation exemption that a killed run left, even if a client has edited it.
   - couchdb_info - a lagging replica no longer makes a deleted replication document reappear.
   - cloudant_to_new_cluster filter - ``scene``, ``summary``, ``preflight``, ``copied`` and ``note`` accept their earlier arguments again.
+  - couchdb_replication - with ``state=completed``, a crashing job is recreated once before the task fails.

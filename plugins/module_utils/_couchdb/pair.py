@@ -15,6 +15,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS as SERVER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -121,6 +122,7 @@ def _progress(names, results, running):
 def _failure(failed, results, names):
     # type: (List[str], Found, List[str]) -> FleetError
     left = len(names) - len(results)
-    found = ["{0} of {1} databases failed{2}".format(len(failed), len(names), ", and {0} were not started".format(left) if left else "")]
+    skipped = ", and {0} {1} not started".format(left, "was" if left == 1 else "were") if left else ""
+    found = ["{0} of {1} failed{2}".format(len(failed), plural(len(names), "database"), skipped)]
     found += ["{0}: {1}".format(to_native(name), results[name]["msg"].rstrip(".")) for name in failed[:SHOWN]]
     return FleetError(". ".join(found), reason=results[failed[0]].get("reason"), databases=results)

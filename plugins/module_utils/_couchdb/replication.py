@@ -73,7 +73,8 @@ REMEDIES = (
 )
 DELETE_ATTEMPTS = 10
 STALLED = 10.0
-"""Seconds without progress after which the source is searched for ids that the replicator cannot handle."""
+"""Seconds without progress after which the source is searched for ids that the replicator cannot handle, and a crashing job is
+recreated once."""
 PAUSES = (0.3, 5.0)
 """First and longest polling interval. CouchDB delays the start of a job by up to five seconds."""
 
@@ -271,7 +272,8 @@ class Replication(object):
             keep_waiting = job["state"] != "failed" and poller.wait(job)
             if not searched and job["state"] in ("running", "crashing") and (poller.idle() >= STALLED or not keep_waiting):
                 searched = True
-                if long_ids.copy(self._source, self._target, self._databases):
+                # The scheduler's own restart of a job can keep failing as unauthorized although the credentials are valid (3.2.2).
+                if long_ids.copy(self._source, self._target, self._databases) or job["state"] == "crashing":
                     self._start()
                     poller.reset()
                     continue

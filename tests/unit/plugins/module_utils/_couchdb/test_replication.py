@@ -137,7 +137,7 @@ def test_check_mode_begins_nothing(clusters):
     assert clusters.changes() == [] and "new" not in clusters.new.databases
 
 
-def test_refused_documents_are_reported_a_job_that_says_it_is_completed(clusters):
+def test_refused_documents_of_a_completed_job_are_reported(clusters):
     clusters.new.add("new")
     clusters.ask()
     clusters.told(COMPLETED)
@@ -327,7 +327,7 @@ def test_a_sequence_that_is_given_is_read_from_each_time(clusters):
     assert not clusters.ask(state="completed", check_mode=True)["changed"]
 
 
-@pytest.mark.parametrize(("job", "seconds"), [(RUNNING, 400), (CRASHING, 100)])
+@pytest.mark.parametrize(("job", "seconds"), [(RUNNING, 400), (CRASHING, 110)])
 def test_a_job_that_stalls_is_a_failure_and_stays(clusters, job, seconds):
     clusters.events = [lambda: clusters.told(job)]
     with pytest.raises(FleetError) as caught:
@@ -375,3 +375,10 @@ def test_the_jobs_of_others_are_requested_once(clusters):
     found = clusters.ask(database=None, target_database=None, databases=["a", "b", "c"])
     assert sorted(found["databases"]) == ["a", "b", "c"] and found["changed"]
     assert [path for _method, path, _body in clusters.new.asked].count("_scheduler/docs") == 1
+
+
+def test_a_job_that_keeps_crashing_is_recreated_once(clusters):
+    clusters.events.append(lambda: clusters.told(CRASHING))
+    with pytest.raises(FleetError, match="crashing"):
+        clusters.ask(state="completed")
+    assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
