@@ -29,7 +29,7 @@ def three():
     return nodes, connect
 
 
-def observe(nodes, connect, **changes):
+def look(nodes, connect, **changes):
     params = {"nodes": [{"host": node.host, "port": None} for node in nodes], "port": 5984, "members": None, "databases": True}
     return couchdb_cluster.read_cluster(dict(params, **changes), connect)
 

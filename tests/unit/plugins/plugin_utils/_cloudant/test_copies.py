@@ -201,7 +201,7 @@ def test_no_results_at_all() -> None:
 
 def test_other_nodes_than_before(cluster: Any) -> None:
     answer = compared(recorded(cluster), recorded(cluster, [A, B]), C)
-    assert answer["reason"] == "members" and f"{A}, {B}, and later {A}, {B}, {C}" in answer["msg"]
+    assert answer["reason"] == "members" and f"{A}, {B} to {A}, {B}, {C}" in answer["msg"]
 
 
 def test_a_cluster_that_was_not_whole_when_it_was_recorded_first(cluster: Any) -> None:

@@ -50,7 +50,7 @@ def balancer(name: str = "lb1", **changes: Any) -> dict[str, Any]:
     }
 
 
-def observe(**changes: Any) -> dict[str, Any]:
+def look(**changes: Any) -> dict[str, Any]:
     return {
         "package": {"installed": True, "upstream": "2.6.12", "version": "2.6.12-1", "arch": "amd64", "manager": "dpkg"},
         "service": {"exists": True, "active": True},
@@ -290,7 +290,7 @@ def test_only_the_last_balancer_and_what_may_be_done_without_can_be_accepted() -
     assert {one["id"] for one in found if one["severity"] == "error"} == {"url"}
 
 
-def test_a_node_at_the_target_is_only_queried_whether_it_is_healthy() -> None:
+def test_a_node_at_the_target_gets_only_health_checks() -> None:
     seen = [balancer(), balancer("lb2", error="down")]
     assert checked(target="2.6.12", seen=seen, config_error="no") == []
     assert checked(target="2.6.12", service={"exists": True, "active": False}) == ["service-not-running"]
@@ -301,7 +301,7 @@ def test_another_revision_of_the_same_version_is_reported() -> None:
     assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-2"}}) == ["package-revision"]
 
 
-def test_a_balancer_that_a_killed_run_took_out_is_only_requested_others() -> None:
+def test_a_balancer_that_a_killed_run_took_out_only_checks_its_peers() -> None:
     out = {"mark": {"held": True}, "service": {"exists": True, "active": False}}
     alone = [balancer(holds=False, error="down"), balancer("lb2", error="down")]
     assert checked(**out) == []
