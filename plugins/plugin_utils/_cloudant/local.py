@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Node
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"
@@ -150,7 +150,7 @@ def _system(system: Facts) -> str:
     return f"{family}{system['ansible_distribution_major_version']}"
 
 
-def one_way(node: Facts) -> list[Finding]:
+def one_way(node: Node) -> list[Finding]:
     """Return the finding that refuses a rollback."""
     return [
         finding(

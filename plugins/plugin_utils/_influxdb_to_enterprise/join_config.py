@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
     TomlEditor,
@@ -25,8 +26,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     source_text,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
-Facts = Mapping[str, Any]
 
 DIRECTORIES = ("meta_dir", "data_dir", "wal_dir")
 _HOSTNAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.record import JOINED
@@ -17,9 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import Migration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, NodeSummary, Recovery
-
-Facts = Mapping[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, NodeSummary, Recovery
 
 
 def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence[str]) -> NodeSummary:

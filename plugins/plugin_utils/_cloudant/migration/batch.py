@@ -13,7 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.state import changes, load
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")
 OCCUPIED = "documents-there"
@@ -146,7 +146,7 @@ def target_since(batch: Facts) -> dict[str, Any]:
     return {name: batch["state"]["databases"][name].get("since", 0) for name in batch["in_use"]}
 
 
-def summary(node: Facts, batch: Facts, old: Facts, new: Facts, cluster: str) -> NodeSummary:
+def summary(node: NodeInfo, batch: Facts, old: Facts, new: Facts, cluster: str) -> NodeSummary:
     """Return the fact fleet_node. If a cluster is unreachable, the versions stay empty and a finding explains it."""
     both = "version" in old and "version" in new
     return {

@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS, document_name
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration import batch, findings, results, state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeSummary
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeInfo, NodeSummary
 
 
 def scene(*arguments: Any) -> Facts:
@@ -20,7 +20,7 @@ def scene(*arguments: Any) -> Facts:
     return _format_1(*arguments) if len(arguments) == 5 else batch.scene(*arguments)
 
 
-def summary(node: Facts, seen: Facts, *arguments: Any) -> NodeSummary:
+def summary(node: NodeInfo, seen: Facts, *arguments: Any) -> NodeSummary:
     """Take (node, scene, old, new, cluster) or (node, scene, cluster)."""
     if len(arguments) == 1:
         return batch.summary(
