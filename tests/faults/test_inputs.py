@@ -105,7 +105,7 @@ def test_couchdb_newer_than_the_table(fleet, tmp_path):
     one = fleet("--product", "couchdb", "--nodes", "1")
     restamp(packages("couchdb") / "couchdb_3.3.1_amd64.deb", tmp_path / "new.deb", "3.3.1", "3.6.0")
     given = {"fleet_accept": "version-untested", "cloudant_db_ssl": "false", "cloudant_db_sync_limit": 600}
-    run = succeed(one, "dbfleet.upgrade.cloudant_db", fleet_package="new.deb", cloudant_db_balancers="[]", **given)
+    run = succeed(one, "dbfleet.upgrade.cloudant_db", fleet_package="new.deb", **given)
     assert "predates couchdb 3.6.0" in run.text
     node = status(one)["db1"]
     assert (node["version"], node["health"], node["rollback_to"]) == ("3.6.0", "ok", "3.2.2")
