@@ -240,7 +240,7 @@ def snapshot_space(sizes: Mapping[str, int | None]) -> str:
     if not pinned:
         return ""
     shares = names([f"{size(pins)} on {name}" for name, pins in pinned], 10)
-    return f"up to {shares}, until you run dbfleet.upgrade.cleanup"
+    return f"about {shares}, until you run dbfleet.upgrade.cleanup"
 
 
 def planned_snapshots(plan: Facts) -> str:

@@ -127,7 +127,7 @@ def test_rollback_that_serves_with_differences_says_exactly_that():
 def test_pages_show_the_comparison_and_the_snapshot_space(render):
     record = {**PARTIAL, "sentence": "155 of 156 shards", "notes": ["a client dropped <b>"]}
     text = render(report_of(host(record, backup={"snapshot": {"path": "/s/1", "mode": "link", "bytes": 2000}})))
-    for expected in ("155 of 156 shards", "method: snapshot", "dropped &lt;b&gt;", "up to 2.0 kB", "up to 3.0 kB on a"):
+    for expected in ("155 of 156 shards", "method: snapshot", "dropped &lt;b&gt;", "up to 2.0 kB", "about 3.0 kB on a"):
         assert expected in text
 
 

@@ -132,7 +132,7 @@ def test_an_empty_fleet_has_a_table_too() -> None:
 
 def test_plan_states_the_snapshot_space_of_the_nodes_that_change():
     text = shown(node("a", snapshot_bytes=2 * 10**9), node("b", version="1.4.3", snapshot_bytes=5))
-    assert "Snapshot space: up to 2.0 GB on a, until you run dbfleet.upgrade.cleanup." in text
+    assert "Snapshot space: about 2.0 GB on a, until you run dbfleet.upgrade.cleanup." in text
 
 
 def test_rollback_after_cleanup_is_refused_unless_the_node_need_not_change():
