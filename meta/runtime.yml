@@ -3,6 +3,11 @@
 ---
 requires_ansible: ">=2.16.0"
 
+plugin_routing:
+  doc_fragments:
+    influxdb_folders:
+      redirect: dbfleet.upgrade.influxdb_directories
+
 # For module_defaults: group/dbfleet.upgrade.all.
 action_groups:
   all:
