@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients of a balancer that write and read, and one who asks the first node whether it is in service, as long as a file is there.
+"""Read and write through the balancer, and poll the first node's health, while a flag file exists.
 
-Arguments: that file, the file for what was seen, and the addresses of the balancer and of the nodes.
+Arguments: the flag file, the result file, and the addresses of the balancer and of the nodes.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ PAUSE = 0.1
 
 
 def main(going_on: str, notes: str, balancer: str, *nodes: str) -> None:
-    """Go on until the end. The file goes with the scenario, too, so that no client outlives it."""
+    """Run until the flag file is removed. It is deleted with the scenario, so no client outlives that."""
     with (
         Load(Couch(balancer, ADMIN), interval=5 * PAUSE) as load,
         Prober(nodes[0], PORT, "/_up", 200, interval=2 * PAUSE) as prober,

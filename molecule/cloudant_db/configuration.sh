@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# Prints every file of CouchDB's configuration that is not the release's own: name, owner, mode, and what is in it.
+# Prints the name, owner, mode and content of every CouchDB configuration file except the packaged defaults.
 cd /opt/couchdb/etc || exit 1
 find . -type f -not -name 'default.ini' -not -path './default.d/*' | sort | while read -r file; do
     stat -c '== %n %U:%G %a' "$file"

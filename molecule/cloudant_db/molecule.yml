@@ -1,5 +1,5 @@
 ---
-# Three nodes of CouchDB 3.2.2 behind HAProxy, one cluster with data, go to 3.3.1 one by one.
+# Rolling upgrade of a three-node CouchDB cluster with data, behind HAProxy, from 3.2.2 to 3.3.1.
 ansible:
   env:
     LAB_UP: --product couchdb --nodes 3 --balancers 1

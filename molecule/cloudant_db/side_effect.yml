@@ -6,7 +6,7 @@
     - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
-# Between the upgrade and the second run: what the second run must leave alone is written down.
+# Runs after the upgrade and records the state that the second run must not change.
 - name: Record the state before the second run
   hosts: cloudant_db
   gather_facts: false

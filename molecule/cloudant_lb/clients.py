@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client that asks a URL all the time and tries once more where that fails, as long as a file is there.
+"""Request a URL continuously, with one retry per failure, while a flag file exists.
 
-Arguments: that file, the file for what was seen ({asked, retried, lost}), and the URL.
+Arguments: the flag file, the result file ({asked, retried, lost}), and the URL.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-# A client waits longer than an address takes to move.
+# The client waits longer than a failover of the address takes.
 PATIENCE = 5.0
 PAUSE = 0.05
 
@@ -30,7 +30,7 @@ def answered(url: str) -> bool:
 
 
 def main(going_on: str, notes: str, url: str) -> None:
-    """Ask until the end. The file goes with the scenario, too, so that no client outlives it."""
+    """Send requests until the flag file is removed. It is deleted with the scenario, so no client outlives that."""
     seen = {"asked": 0, "retried": 0, "lost": 0}
     while Path(going_on).exists():
         seen["asked"] += 1

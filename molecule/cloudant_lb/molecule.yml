@@ -1,5 +1,5 @@
 ---
-# Two balancers with keepalived and a virtual address before a database node go from 2.6.12 to 2.6.13 under load.
+# Upgrades two balancers (keepalived, virtual address, one database node) from 2.6.12 to 2.6.13 under load.
 ansible:
   env:
     LAB_UP: --product couchdb --nodes 1 --balancers 2

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# Prints what makes a node a member of its cluster and lets people log in.
+# Prints a node's cluster identity and login credentials.
 cd /opt/cloudant/etc || exit 1
 grep -hE '^(admin|cloudant|secret|uuid|q|r|w|n) =' local.ini | sort
 grep -hE '^-(name|setcookie) ' vm.args

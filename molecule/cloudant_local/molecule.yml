@@ -1,5 +1,5 @@
 ---
-# Three database nodes and two load balancers of Cloudant Local 1.0.0.5, without traffic, go to 1.1.0.
+# Upgrades three database nodes and two load balancers from Cloudant Local 1.0.0.5 to 1.1.0, without traffic.
 ansible:
   env:
     LAB_UP: --product cloudant --nodes 3 --balancers 2

@@ -1,5 +1,5 @@
 ---
-# Between the upgrade and the second run: what the second run must leave alone is written down.
+# Runs after the upgrade and records the state that the second run must not change.
 - name: Record the state before the second run
   hosts: cloudant_db:cloudant_lb
   gather_facts: false

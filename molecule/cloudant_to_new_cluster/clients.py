@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients of the old cluster until a file says "rest", and of the new one from "new" on, as long as the file is there.
+"""Use the old cluster until a control file says "rest", and the new one once it says "new". Stop when the file is removed.
 
-Arguments: that file, the file for what was seen, and the addresses of both clusters. While they rest, there is a file named .resting.
+Arguments: the control file, the result file, and the addresses of both clusters. A .resting file exists while the clients pause.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ PAUSE = 0.1
 
 
 def wait_for(orders: Path, word: str) -> None:
-    """Go on until the word is given, or the file is gone, as it is with the scenario."""
+    """Wait for the command, or for the removal of the control file, which is deleted with the scenario."""
     while orders.exists() and orders.read_text(encoding="utf-8") != word:
         time.sleep(PAUSE)
 
@@ -35,7 +35,7 @@ def main(going_on: str, notes: str, old: str, new: str) -> None:
     resting.touch()
     wait_for(orders, "new")
     resting.unlink()
-    # They go on with the documents that they wrote, from the revisions that the old cluster acknowledged.
+    # The clients keep updating their documents, from the revisions that the old cluster acknowledged.
     with Load(
         Couch(new, ADMIN), database=before.database, acknowledged=before.acknowledged, interval=3 * PAUSE
     ) as after:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fills the cluster at an address with what a careless copy gets wrong: conflicts, deletions, attachments, odd names, rights."""
+"""Fill the cluster at an address with data that is easy to copy wrongly: conflicts, deletions, attachments, odd names, permissions."""
 
 from __future__ import annotations
 

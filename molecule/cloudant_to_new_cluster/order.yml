@@ -1,5 +1,5 @@
 ---
-# Tells the clients what to do now. Later runs of the scenario have none.
+# Sends a command to the clients. Later runs of the scenario have no clients.
 - name: Redirect the clients
   hosts: localhost
   gather_facts: false

@@ -6,7 +6,7 @@
     - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
-    - name: Keep the report of the move, which the second run replaces
+    - name: Keep the migration report, which the second run replaces
       ansible.builtin.copy:
         src: "{{ hostvars['db1'].fleet_report_dir }}/"
         dest: "{{ hostvars['db1'].fleet_report_dir }}-moved/"

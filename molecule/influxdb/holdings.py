@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a server holds, asked over its HTTP API without any code of the collection. Prints JSON.
+"""Print a server's contents as JSON, queried over its HTTP API without any code of the collection.
 
-Arguments: its address, and where it asks for them an administrator and the password.
+Arguments: its address and, if it requires authentication, an administrator's name and password.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
 from dbfleet_lab.influx import Influx
 
-# The server's measurements of itself go on while it is looked at.
+# The server keeps writing its internal statistics during the queries.
 OWN = "_internal"
 
 
 def quoted(name: str) -> str:
-    """Return a name as InfluxQL wants it."""
+    """Quote an InfluxQL identifier."""
     return '"' + name.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
 def rows(influx: Influx, statement: str) -> list[dict[str, Any]]:
-    """Return the rows of an answer; "of" is the series a row belongs to."""
+    """Return the rows of a response; "of" is the series a row belongs to."""
     return [
         {"of": series.get("name", ""), **dict(zip(series["columns"], values, strict=True))}
         for series in influx.query(statement)
@@ -37,10 +37,10 @@ def rows(influx: Influx, statement: str) -> list[dict[str, Any]]:
 
 
 def points(influx: Influx, policy: str) -> dict[str, list[Any]]:
-    """Return of each measurement the number of its points and a digest of them: those of equal time come in any order.
+    """Return each measurement's point count and digest. Points with equal timestamps arrive in any order.
 
-    0.12 and 0.13 may have a series twice in their index, and then show each of its points twice. Which columns of other measurements
-    are shown as well, without values, differs between releases.
+    0.12 and 0.13 may index a series twice, and then return each of its points twice. Versions also differ in which empty columns
+    of other measurements they return.
     """
     found: dict[str, set[str]] = {}
     for series in influx.query(f"SELECT * FROM {policy}./.*/"):

@@ -1,5 +1,5 @@
 ---
-# Three nodes of 1.3.9, the last one with rpm, with data, users, grants, policies, a continuous query and a subscription go to 1.4.3.
+# Upgrades three nodes (the last uses rpm) from 1.3.9 to 1.4.3, with data, users, grants, policies, a continuous query and a subscription.
 ansible:
   env:
     LAB_UP: --mix debian12=2,rhel8=1 --data production

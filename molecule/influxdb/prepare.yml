@@ -9,7 +9,7 @@
       delegate_to: localhost
       changed_when: true
 
-    - name: Have settings of one's own, as users do
+    - name: Add custom settings
       ansible.builtin.replace:
         path: /etc/influxdb/influxdb.conf
         regexp: "^  # {{ item.key }} = .*$"
@@ -18,12 +18,12 @@
         - {key: max-row-limit, value: "25000"}
         - {key: cache-snapshot-memory-size, value: "31457280"}
 
-    - name: Use them
+    - name: Apply the settings
       ansible.builtin.systemd_service:
         name: influxdb
         state: restarted
 
-    - name: Wait until the server has made a place for its measurements of itself, which changes its metadata
+    - name: Wait for the server to set up _internal, which changes its metadata
       ansible.builtin.uri:
         url: http://{{ ansible_host }}:8086/query?q=SHOW+SHARD+GROUPS
         return_content: true
@@ -33,21 +33,21 @@
       retries: 30
       delay: 1
 
-    - name: Write down what the node holds
+    - name: Read the node's data
       ansible.builtin.command:
         argv: ["{{ ansible_playbook_python }}", -B, "{{ molecule_scenario_directory }}/holdings.py", "{{ ansible_host }}"]
       delegate_to: localhost
       changed_when: false
       register: holdings
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ holdings.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/holdings-{{ inventory_hostname }}.json"
         mode: "0644"
       delegate_to: localhost
 
-    - name: Look at everything that a run can change
+    - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: before
@@ -56,7 +56,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Run the playbook that will be run in earnest
+    - name: Run the playbook with --check
       ansible.builtin.command:
         argv: [ansible-playbook, dbfleet.upgrade.influxdb, --inventory, "{{ molecule_ephemeral_directory }}/inventory", --check, --diff]
       environment:
@@ -65,7 +65,7 @@
       changed_when: false
       register: check
 
-    - name: Find the plan and the difference of the configuration in its output
+    - name: Find the plan and the configuration diff in its output
       ansible.builtin.assert:
         that: item in check.stdout
         fail_msg: "{{ item }} is not in the output: {{ check.stdout }}"
@@ -79,22 +79,22 @@
         - "--- before: /etc/influxdb/influxdb.conf"
         - "+  # max-body-size = 25000000"
 
-    - name: Find no plan or report that somebody could take for a real one
+    - name: Verify that no plan or report could be mistaken for a real one
       ansible.builtin.stat:
         path: "{{ fleet_report_dir }}"
       register: reports
       failed_when: reports.stat.exists
 
-- name: Prove that the run in check mode changed nothing
+- name: Verify that check mode changed nothing
   hosts: influxdb
   gather_facts: false
   tasks:
-    - name: Look again
+    - name: List files and processes again
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: after
 
-    - name: Find no difference
+    - name: Fail if the lists differ
       ansible.builtin.assert:
         that: after.stdout_lines == before.stdout_lines
         fail_msg: "Changed in check mode: {{ after.stdout_lines | symmetric_difference(before.stdout_lines) }}"

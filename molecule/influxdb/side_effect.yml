@@ -6,17 +6,17 @@
     - name: Stop the clients
       ansible.builtin.import_tasks: ../shared/tasks/end_clients.yml
 
-# Between the upgrade and the second run: what the second run must leave alone is written down.
-- name: Remember
+# Runs after the upgrade and records the state that the second run must not change.
+- name: Record the state before the second run
   hosts: influxdb
   gather_facts: false
   tasks:
-    - name: Look at everything that a run can change
+    - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: effects
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ effects.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/effects-{{ inventory_hostname }}.txt"

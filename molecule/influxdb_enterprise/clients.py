@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client of each data node that writes, and one of the balancer who asks whether it is answered, as long as a file is there.
+"""Write to each data node, and probe the balancer, while a flag file exists.
 
-Arguments: that file, the file for what was seen, and the addresses of the balancer and of the data nodes.
+Arguments: the flag file, the result file, and the addresses of the balancer and of the data nodes.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ PAUSE = 0.1
 
 
 def main(going_on: str, notes: str, balancer: str, *nodes: str) -> None:
-    """Go on until the end. The file goes with the scenario, too, so that no client outlives it."""
+    """Run until the flag file is removed. It is deleted with the scenario, so no client outlives that."""
     for number, node in enumerate(nodes):
         Influx(node).query(f"CREATE DATABASE client{number}")
     with ExitStack() as stack:

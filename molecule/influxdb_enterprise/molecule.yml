@@ -1,5 +1,5 @@
 ---
-# Three meta and two data nodes of InfluxDB Cluster 1.1.2, with data on both and behind a balancer, go to 1.2.0 one by one.
+# Rolling upgrade of InfluxDB Cluster from 1.1.2 to 1.2.0: three meta nodes, and two data nodes with data behind a balancer.
 ansible:
   env:
     LAB_UP: --product influxdb-data --nodes 2 --balancers 1

@@ -1,24 +1,24 @@
 ---
-- name: End the clients, who wrote through the upgrade
+- name: Stop the writes
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: End them
+    - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
-- name: Take a data node's copy of a shard away
+- name: Remove a shard replica from a data node
   hosts: meta1
   gather_facts: false
   vars:
     meta_nodes: [{host: "{{ hostvars.meta1.ansible_host }}"}, {host: "{{ hostvars.meta2.ansible_host }}"}, {host: "{{ hostvars.meta3.ansible_host }}"}]
   tasks:
-    - name: Look for a shard
+    - name: Find a shard
       dbfleet.upgrade.influxdb_cluster_info:
         meta_nodes: "{{ meta_nodes }}"
       delegate_to: localhost
       register: cluster
 
-    - name: Remove a copy
+    - name: Remove a replica
       dbfleet.upgrade.influxdb_cluster_shard:
         meta_nodes: "{{ meta_nodes }}"
         shard: "{{ cluster.shards[0].id }}"
@@ -29,10 +29,10 @@
           - {address: "data2:8088", host: "{{ hostvars.data2.ansible_host }}"}
       delegate_to: localhost
 
-- name: Have it made again
+- name: Restore the replica
   ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_rebalance
 
-- name: See that it was
+- name: Verify that the replica was restored
   hosts: meta1
   gather_facts: false
   tasks:
@@ -43,17 +43,17 @@
           - __influxdb_rebalance_result.left | length == 0
           - __influxdb_rebalance_result.comparison.after['values'] > 0
 
-# Between the upgrade and the second run: what the second run must leave alone is written down.
-- name: Remember
+# Runs after the upgrade and records the state that the second run must not change.
+- name: Record the state before the second run
   hosts: influxdb_enterprise
   gather_facts: false
   tasks:
-    - name: Look at everything that a run can change
+    - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: effects
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ effects.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/effects-{{ inventory_hostname }}.txt"

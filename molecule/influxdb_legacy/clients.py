@@ -1,10 +1,10 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A client of each node that writes on, and somebody who looks for a password in all processes, as long as a file is there.
+"""Write to each node, and scan all processes for a leaked password, while a flag file exists.
 
-Arguments: that file, the file for what was seen, and the nodes as NAME=ADDRESS. The password is the line of standard input.
-The nodes are containers of this machine, so that their processes are seen here too.
+Arguments: the flag file, the result file, and the nodes as NAME=ADDRESS. The password is read from standard input.
+The nodes are containers on this machine, so their processes are visible here.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ PAUSE = 0.25
 
 
 def told(password: bytes) -> set[str]:
-    """Return where a password can be read now: the names of processes, each with its arguments or its environment."""
+    """Return the names of the processes that expose a password, each with the location: arguments or environment."""
     return {
         f"{place.name} of {process.name}: {read(process / 'comm').decode().strip()}"
         for process in Path("/proc").glob("[0-9]*")
@@ -31,7 +31,7 @@ def told(password: bytes) -> set[str]:
 
 
 def read(file: Path) -> bytes:
-    """Return what is in a file of a process, which may be another user's or over by now."""
+    """Read a file of a process, which may belong to another user or have exited."""
     try:
         return file.read_bytes()
     except OSError:
@@ -39,7 +39,7 @@ def read(file: Path) -> bytes:
 
 
 def main(going_on: str, notes: str, *nodes: str) -> None:
-    """Write and look until the end. The file goes with the scenario, too, so that no client outlives it."""
+    """Write and scan until the flag file is removed. It is deleted with the scenario, so no client outlives that."""
     password, looks, seen = sys.stdin.readline().strip().encode(), 0, set[str]()
     with ExitStack() as stack:
         clients = {name: stack.enter_context(writer(address, name)) for name, address in (n.split("=") for n in nodes)}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a server holds, asked over its HTTP API without any code of the collection. Prints JSON; the argument is its address."""
+"""Print a server's contents as JSON, queried over its HTTP API without any code of the collection. The argument is its address."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 ---
-# A cluster of two nodes of 0.7.3 and a node alone, each with data and a client that writes on, go to 0.8.3.
+# Upgrades a two-node cluster and a standalone node from 0.7.3 to 0.8.3, each with data and continuous writes.
 ansible:
   env:
     LAB_UP: --product influxdb_legacy --nodes 3 --cluster one,one,solo
@@ -11,10 +11,10 @@ provisioner:
         fleet_package:
           file: "{{ lab_packages }}/influxdb_0.8.3_amd64.deb"
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
-        # An administrator whose password is no word of anything else.
+        # An administrator whose password occurs in no other text.
         influxdb_legacy_admin_user: fleet
         influxdb_legacy_admin_password: lab-fleet-pw
-        # The other databases get what [sharding] amounts to.
+        # The other databases get the equivalent of [sharding].
         influxdb_legacy_shard_spaces:
           metrics:
             - {name: written, regex: "/^written by/", shardDuration: 1d}

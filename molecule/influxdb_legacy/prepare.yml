@@ -3,7 +3,7 @@
   hosts: influxdb_legacy
   gather_facts: false
   tasks:
-    - name: Have an administrator of one's own, whom the cluster may have by its other node
+    - name: Create an administrator, unless already created through the cluster's other node
       ansible.builtin.uri:
         url: http://{{ ansible_host }}:8086/cluster_admins
         method: POST
@@ -18,7 +18,7 @@
       throttle: 1
       failed_when: created.status != 200 and 'already exists' not in created.content
 
-    - name: Have words of one's own in the configuration, as users do
+    - name: Customize the configuration
       ansible.builtin.lineinfile:
         path: /opt/influxdb/shared/config.toml
         line: "# ours: {{ inventory_hostname }}"
@@ -28,32 +28,32 @@
       changed_when: false
       register: configuration
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ configuration.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/configuration-{{ inventory_hostname }}.txt"
         mode: "0644"
       delegate_to: localhost
 
-    - name: Write down what the node holds
+    - name: Read the node's data
       ansible.builtin.command:
         argv: ["{{ ansible_playbook_python }}", -B, "{{ molecule_scenario_directory }}/holdings.py", "{{ ansible_host }}"]
       delegate_to: localhost
       changed_when: false
       register: holdings
 
-    - name: Keep it too
+    - name: Save the data for the verifier
       ansible.builtin.copy:
         content: "{{ holdings.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/holdings-{{ inventory_hostname }}.json"
         mode: "0644"
       delegate_to: localhost
 
-- name: Have clients that write on, and somebody who looks for the password
+- name: Generate writes and scan for password leaks
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Start them
+    - name: Start the clients
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml
       vars:
         addresses: "{{ groups['influxdb_legacy'] | map('extract', hostvars, 'ansible_host') }}"

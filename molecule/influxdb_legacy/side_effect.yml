@@ -1,11 +1,11 @@
 ---
-- name: End the clients, which wrote through the upgrade
+- name: Stop the writes
   hosts: localhost
   gather_facts: false
   vars:
     report: "{{ hostvars[groups['influxdb_legacy'][0]].fleet_report_dir }}"
   tasks:
-    - name: End them
+    - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
 
     - name: Keep the report of the upgrade, which the second run replaces
@@ -14,17 +14,17 @@
         dest: "{{ report }}-upgrade/"
         mode: preserve
 
-# Between the upgrade and the second run: what the second run must leave alone is written down.
-- name: Remember
+# Runs after the upgrade and records the state that the second run must not change.
+- name: Record the state before the second run
   hosts: influxdb_legacy
   gather_facts: false
   tasks:
-    - name: Look at everything that a run can change
+    - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh
       changed_when: false
       register: effects
 
-    - name: Keep it for the verification
+    - name: Save the result for the verifier
       ansible.builtin.copy:
         content: "{{ effects.stdout }}"
         dest: "{{ molecule_ephemeral_directory }}/effects-{{ inventory_hostname }}.txt"

@@ -1,5 +1,5 @@
 ---
-# A node of 0.11.1 on the folder that was recorded from a real server goes to 1.4.3, with authentication on.
+# Upgrades a node from 0.11.1 to 1.4.3, with authentication on and a data directory recorded from a real server.
 ansible:
   env:
     LAB_UP: --nodes 1 --version 0.11.1 --data recorded --auth

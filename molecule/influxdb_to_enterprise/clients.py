@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A client that writes to a server, to a cluster or to both, controlled through two files.
 
-Arguments: that file, the file for what was seen, the addresses of the server and of the data nodes. Standard input: user:password for
+Arguments: the flag file, the result file, the addresses of the server and of the data nodes. Standard input: user:password for
 the server.
 """
 

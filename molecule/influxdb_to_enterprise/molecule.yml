@@ -1,5 +1,5 @@
 ---
-# The data of a server of 1.8.10 moves into a cluster of two data nodes, while a client writes: to the server, to both sides, to the cluster.
+# Migrates a 1.8.10 server to a cluster of two data nodes, while a client writes: to the server, then to both, then to the cluster.
 # Before that, the server joins the cluster and is rolled back (join.yml).
 ansible:
   env:

@@ -16,13 +16,13 @@
       vars:
         __fleet: "{{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_NAME') | replace('_', '-') }}{{ number or '' }}"
 
-    - name: Ask where the packages are
+    - name: Locate the packages
       ansible.builtin.command:
         argv: ["{{ lab }}", packages]
       changed_when: false
       register: packages
 
-    - name: Tell the other playbooks
+    - name: Save the package location for the other playbooks
       ansible.builtin.copy:
         content: "{{ {'all': {'vars': {'lab_packages': packages.stdout}}} | to_nice_yaml }}"
         dest: "{{ inventory }}/packages.yml"

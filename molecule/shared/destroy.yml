@@ -3,7 +3,7 @@
   hosts: localhost
   gather_facts: false
   tasks:
-    - name: Take the fleets down
+    - name: Remove the fleets
       ansible.builtin.command:
         argv: ["{{ lookup('ansible.builtin.env', 'DBFLEET_LAB') }}", down, "{{ __fleet }}"]
       loop: "{{ lookup('ansible.builtin.env', 'LAB_UP') | split(' and ') }}"

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # shellcheck shell=sh
 #
-# Lists what a run can change on a node, and the servers' processes with their start: equal lists mean no effect.
-# Times of access are left out, because looking is allowed, and the folder in which Ansible keeps its modules for a moment.
+# Lists the files that a run can change on a node, and the server processes with their start times. Equal lists mean no change.
+# Omits access times, because reading is allowed, and Ansible's temporary module directory.
 find /etc /usr /opt /home /root /var/lib/dpkg /var/lib/dbfleet /var/lib/influxdb/meta -xdev \
     -not -path '/root/.ansible*' -printf '%p %T@ %s %m %u:%g %l\n' 2>/dev/null | sort
 for pid in $(pgrep -u influxdb 2>/dev/null; pgrep -x beam.smp 2>/dev/null; pgrep -u cloudant 2>/dev/null); do

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What one node of a cluster holds, asked without any code of the collection. Prints JSON.
+"""Print the contents of one cluster node as JSON, queried without any code of the collection.
 
-Arguments: its address, and the number of members that have to be connected before it is asked.
+Arguments: its address, and the number of connected members to wait for first.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from dbfleet_lab.couch import Couch
 from dbfleet_lab.couch_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
-# The server writes into this database, some time later, which others were changed, and renews this document with its release.
+# The server logs changes of other databases to this one asynchronously, and rewrites this document on upgrade.
 OWN = ("_global_changes", "_design/_auth")
 
 
 def holdings(couch: Couch) -> dict[str, Any]:
-    """Return the members that the node knows, and of every database who may use it and the revision of every document.
+    """Return the node's membership, and each database's security object and document revisions.
 
-    A feed of changes is read from the node's own copies, and has what was deleted too.
+    The changes feed is read from the node's own replicas and includes deletions.
     """
     return {
         "members": list(couch.members()),

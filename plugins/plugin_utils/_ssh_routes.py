@@ -39,7 +39,7 @@ PYTHONS = ("python3", "/usr/libexec/platform-python", "python", "python2.7")
 
 
 class Relay(TypedDict):
-    """How to start a relay on a node. is_own: the API is on that node."""
+    """Parameters for starting a relay on a node. is_own: the API is on that node."""
 
     node: str
     argv: list[str]

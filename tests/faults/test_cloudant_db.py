@@ -52,11 +52,11 @@ class Cluster(Fleet):
         return [self.version(node) for node in self.hosts]
 
     def up(self) -> list[str]:
-        """Return what the nodes say to balancers."""
+        """Return the nodes' health check responses."""
         return [self.couch(node).up()["status"] for node in self.hosts]
 
     def members(self) -> list[Any]:
-        """Return what every node says of the others; equal where all is well."""
+        """Return each node's view of the membership. They are equal in a healthy cluster."""
         return [self.couch(node).members() for node in self.hosts]
 
     def load(self, port: int = PORT) -> Load:
@@ -77,7 +77,7 @@ class Cluster(Fleet):
         )
 
     def left_behind(self) -> str:
-        """Return the locks and notes of runs that did not end."""
+        """Return the locks and markers of unfinished runs."""
         return "".join(
             self.sh(node, "cd /var/lib/dbfleet && ls -d lock maintenance.json 2>/dev/null || true")
             for node in self.hosts
@@ -107,7 +107,7 @@ def three(cluster: Start) -> Cluster:
 
 @dataclass
 class Watch:
-    """What a node said to balancers as long as the block was not left, each change once; nothing where it did not answer."""
+    """Records each change of a node's health check response during the block. The entry is empty if it did not respond."""
 
     couch: Couch
     seen: list[str] = field(default_factory=list)
@@ -136,7 +136,7 @@ class Watch:
 
 
 def noticed_nothing(load: Load, nodes: Sequence[Couch]) -> None:
-    """Assert that the clients of a balancer got everything, and that every node has everything that they wrote."""
+    """Assert that all requests through the balancer succeeded, and that every node has every write."""
     assert load.writes > 100
     assert load.failures == []
     assert load.stale == []
@@ -144,7 +144,7 @@ def noticed_nothing(load: Load, nodes: Sequence[Couch]) -> None:
 
 
 def is_whole(one: Cluster, version: str) -> None:
-    """Assert that all nodes serve a release, as members of one cluster, and that nothing of a run is left."""
+    """Assert that all nodes run a version as members of one cluster, with no leftovers from a run."""
     assert one.versions() == [version] * len(one.hosts)
     assert one.up() == [OK] * len(one.hosts)
     names = sorted(f"couchdb@{node}.{one.name}.test" for node in one.hosts)
@@ -159,7 +159,7 @@ def done(one: Cluster, run: Run) -> None:
 
 
 @pytest.mark.parametrize("folder", ["bad", "same"])
-def test_a_node_whose_new_version_fails_serves_with_the_old_one(three: Cluster, folder: str) -> None:
+def test_node_is_rolled_back_when_the_new_version_fails(three: Cluster, folder: str) -> None:
     before = {node: three.installed(node) for node in NODES[1:]}
     with three.load() as load:
         run = three.run(fleet_package=package(NEW, folder))
@@ -176,12 +176,12 @@ def test_a_node_whose_new_version_fails_serves_with_the_old_one(three: Cluster, 
 
 @pytest.fixture
 def one(cluster: Start) -> Cluster:
-    """A node alone, as most installations are."""
+    """A single node, as in most installations."""
     return cluster("--nodes", "1", "--balancers", "0")
 
 
 def documents(node: Couch) -> dict[str, Any]:
-    """Return how many documents each database has, and who may use it. Into those that begin with _, CouchDB writes by itself."""
+    """Return each database's document count and security object. CouchDB itself writes to those that begin with _."""
     names = [name for name in node.get("_all_dbs") if not name.startswith("_")]
     return {name: (node.get(name)["doc_count"], node.get(name, "_security")) for name in names}
 
@@ -196,7 +196,7 @@ def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
     assert run.nodes["db1"]["fingerprint"]["before"]["sole_copies"] > 0
 
 
-def test_a_single_node_whose_new_version_fails_serves_with_the_old_one(one: Cluster) -> None:
+def test_single_node_is_rolled_back_when_the_new_version_fails(one: Cluster) -> None:
     before = documents(one.couch("db1"))
     run = one.run(fleet_package=package(NEW, "bad"))
     assert run.code != 0 and run.statuses() == {"db1": "rolled_back"}
@@ -213,7 +213,7 @@ def test_a_single_node_that_a_killed_run_left_is_recovered(one: Cluster) -> None
     is_whole(one, OLD)
 
 
-def test_a_configuration_that_couchdb_cannot_write_is_as_it_was_afterwards(one: Cluster) -> None:
+def test_read_only_configuration_is_preserved(one: Cluster) -> None:
     """The file belongs to root, already has the flag, and requires credentials for every request."""
     ini = "/opt/couchdb/etc/local.ini"
     one.sh(
@@ -246,7 +246,7 @@ def lasting(lasting_fleet: Start) -> Cluster:
 
 
 def rebalance(one: Cluster, change: str) -> None:
-    """Change haproxy.cfg as it was in the beginning, and wait until its checks were made."""
+    """Edit the original haproxy.cfg, and wait for the health checks to run."""
     cfg = "/etc/haproxy/haproxy.cfg"
     one.sh("lb1", f"cp -n {cfg} {cfg}.first; sed '{change}' {cfg}.first > {cfg}; systemctl restart haproxy; sleep 5")
 
@@ -269,7 +269,7 @@ def test_a_balancer_that_checks_another_page_takes_no_node_out_of_service(lastin
 
 
 @pytest.mark.parametrize("node", ["db1", "db3"])
-def test_a_node_in_maintenance_is_left_to_whoever_put_it_there(three: Cluster, node: str) -> None:
+def test_maintenance_mode_set_by_an_operator_is_left_alone(three: Cluster, node: str) -> None:
     three.set(node, "couchdb", "maintenance_mode", "true")
     refused(three, "in-maintenance", f"couchdb@{node}")
     assert three.up()[NODES.index(node)] == MAINTENANCE
@@ -324,7 +324,7 @@ def test_recover_after_controller_and_swap_were_killed(three: Cluster, step: str
 
 
 def test_recover_brings_back_a_node_that_runs_the_new_version(three: Cluster) -> None:
-    """It has the release that the dead run left there, and what was written meanwhile."""
+    """The node has the version that the killed run installed, and the writes made since."""
     with three.load() as load:
         kill_at(three.start(), task("cloudant_db", "Wait until the node has caught up"))
         wait_for_workers(three)
@@ -336,7 +336,7 @@ def test_recover_brings_back_a_node_that_runs_the_new_version(three: Cluster) ->
     noticed_nothing(load, three.couches())
 
 
-def test_a_flag_that_the_package_takes_away_is_there_before_the_first_start(three: Cluster) -> None:
+def test_flag_removed_by_the_package_is_restored_before_the_first_start(three: Cluster) -> None:
     with three.load() as load, Watch(three.couch("db1")) as watch:
         run = three.run(fleet_package=package(NEW, "noconf"))
     done(three, run)
@@ -345,8 +345,8 @@ def test_a_flag_that_the_package_takes_away_is_there_before_the_first_start(thre
 
 
 @pytest.mark.parametrize("folder", ["cookie", "name"])
-def test_a_node_stays_who_it_is_whatever_the_package_makes_of_it(three: Cluster, folder: str) -> None:
-    """An island, or a further member, would answer as if all were well."""
+def test_node_identity_survives_changes_by_the_package(three: Cluster, folder: str) -> None:
+    """An isolated node or an extra member would still respond as healthy."""
     before = {node: three.vm_args(node) for node in NODES}
     with three.load() as load:
         run = three.run(fleet_package=package(NEW, folder))
@@ -399,7 +399,7 @@ def test_all_nodes_roll_back_one_after_the_other(three: Cluster) -> None:
     noticed_nothing(load, three.couches())
 
 
-def test_a_node_that_came_back_is_upgraded_again_with_what_was_set_since(three: Cluster) -> None:
+def test_rolled_back_node_is_upgraded_again_with_later_settings(three: Cluster) -> None:
     assert three.run(fleet_hosts="db1").code == 0
     assert three.run(playbook="rollback", fleet_hosts="db1").code == 0
     three.set("db1", "chttpd", "max_dbs_open", "321")

@@ -24,7 +24,7 @@ def package(version: str, folder: str = ".") -> dict[str, str]:
 
 @pytest.fixture
 def pair(fleet: Callable[..., Fleet]) -> Fleet:
-    """Two balancers before one database node; an upgrade to the later release is what a run is about."""
+    """Two balancers in front of one database node, set up for an upgrade to the later version."""
     return fleet(
         *["--product", "couchdb", "--balancers", "2", "--data", "none"],
         fleet_target_version="2.6.13",
@@ -38,7 +38,7 @@ def upgrade(pair: Fleet, **extra: Any) -> Run:
 
 
 def version(pair: Fleet, node: str) -> str:
-    """Return the release that runs, as its own program says."""
+    """Return the running version, as reported by its binary."""
     return pair.sh(node, "/proc/$(systemctl show haproxy -P MainPID)/exe -v").split()[2].split("-")[0]
 
 

@@ -92,7 +92,7 @@ def done(one: Local, run: Run) -> None:
 
 @contextmanager
 def killed_installation(one: Local, node: str, *package: str) -> Iterator[None]:
-    """End what changes the release on a node as soon as the old one is being uninstalled, or its package is gone, as a power cut does."""
+    """Simulate a power cut: kill the installation once the old version is being uninstalled or its package is gone."""
     command = [str(LAB), "exec", one.name, node, "--", "timeout", str(PATIENCE), "python3", "-c", KILL, *package]
     with subprocess.Popen(command) as killer:
         yield
@@ -108,7 +108,7 @@ def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local])
     refused(one, "one-way", "Rollback is impossible", fleet_accept=[])
 
 
-def test_a_host_that_would_be_named_otherwise_stops_all_while_the_old_version_serves(
+def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
     local: Callable[..., Local],
 ) -> None:
     one = local("--nodes", "2")

@@ -53,7 +53,7 @@ class Legacy(Fleet):
         return [space["name"] for space in found if space["database"] == database]
 
     def effects(self, node: str) -> list[str]:
-        """Return what a run could change, without the server's log, which tells what was asked."""
+        """List the state that a run could change, without the server's log, which records every query."""
         return [line for line in super().effects(node) if not line.startswith(f"{SHARED}/log.txt ")]
 
     def left_behind(self) -> str:
@@ -63,7 +63,7 @@ class Legacy(Fleet):
         )
 
     def shards(self, node: str = "influx1") -> list[str]:
-        """Return the folders of the shards of both releases, and what was renamed."""
+        """Return the directories of the shards of both releases, and what was renamed."""
         return self.sh(node, f"ls -d {SHARDS}*").split()
 
     def marked(self, node: str = "influx1") -> int:
@@ -238,7 +238,7 @@ def test_recover_takes_the_whole_cluster_back(small: Callable[..., Legacy], word
     back(two, before)
 
 
-def test_the_way_back_is_one_of_all_nodes_and_asks_before_it_loses_points(small: Callable[..., Legacy]) -> None:
+def test_rollback_covers_all_nodes_and_needs_consent_to_lose_points(small: Callable[..., Legacy]) -> None:
     two = small(2)
     before = two.holdings()
     assert two.run().code == 0
@@ -260,7 +260,7 @@ def test_the_way_back_is_one_of_all_nodes_and_asks_before_it_loses_points(small:
     assert f"{SHARDS}_v2.dbfleet-aside-1" in two.shards()
 
 
-def test_old_shards_are_removed_on_proof_only(small: Callable[..., Legacy]) -> None:
+def test_old_shards_are_removed_only_after_verification(small: Callable[..., Legacy]) -> None:
     one = small()
     before = one.holdings()
     assert one.run().code == 0
@@ -315,7 +315,7 @@ def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
 
 
 def test_an_old_host(legacy: Callable[..., Legacy]) -> None:
-    """Python 2.7, init scripts, ansible-core 2.16; then the way back."""
+    """Python 2.7, init scripts, ansible-core 2.16; then the rollback."""
     one = legacy("--nodes", "1", "--image", "oldhost", core="2.16")
     before = one.holdings()
     with LegacyWriter(one.influx(), "written") as writer:
@@ -366,7 +366,7 @@ def test_a_cluster_of_which_a_node_is_not_named(small: Callable[..., Legacy]) ->
     refused(two, *expected)
 
 
-def test_a_raft_folder_that_is_not_there(small: Callable[..., Legacy]) -> None:
+def test_a_raft_directory_that_is_not_there(small: Callable[..., Legacy]) -> None:
     two = small(2)
     two.sh("influx2", f"mv {SHARED}/data/raft {SHARED}/data/away && mkdir {SHARED}/data/raft")
     refused(two, "raft-missing", f"{SHARED}/data/raft")

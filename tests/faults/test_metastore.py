@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""From 0.11.1 to 1.4.3: the metadata of the recorded folder comes through whole, or the old release serves as before."""
+"""From 0.11.1 to 1.4.3: the metadata of the recorded directory comes through whole, or the old release serves as before."""
 
 from __future__ import annotations
 
@@ -120,7 +120,7 @@ def test_metadata_that_never_rests_leaves_the_node_as_it_was(fleet: Callable[...
     assert len(ask(one, 'SELECT * FROM "metrics".."cpu"')[0]["values"]) == 1200
 
 
-def test_the_way_back_asks_before_it_loses_metadata(fleet: Callable[..., Fleet]) -> None:
+def test_rollback_needs_consent_to_lose_metadata(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", *RECORDED)
     assert one.run().code == 0
     one.sh("influx1", CREATE.format(name="since"))
@@ -235,7 +235,7 @@ def test_a_swap_with_a_conversion_that_was_killed(fleet: Callable[..., Fleet], s
 @pytest.mark.parametrize("step", ["install", "stop", "copy_keep", "metastore", "ready"])
 @pytest.mark.parametrize("end", ["finish", "recover"])
 def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], step: str, end: str) -> None:
-    """A large file makes the steps that copy the metadata folder long enough to be seen."""
+    """A large file makes the steps that copy the metadata directory long enough to be seen."""
     one = fleet("--nodes", "1", *RECORDED)
     one.sh("influx1", "cd /var/lib/influxdb/meta; head -c 150M /dev/zero > large; chown influxdb: large")
     settle(one)
@@ -306,7 +306,7 @@ def test_a_newer_release_that_was_installed_over_raft_db(fleet: Callable[..., Fl
     assert run.nodes["influx1"]["data"] == "same"
 
 
-def test_what_speaks_against_the_upgrade_leaves_the_revived_release_serving(fleet: Callable[..., Fleet]) -> None:
+def test_blocker_leaves_the_revived_version_serving(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", *RECORDED, "--auth")
     spring(one)
     run = one.run(**old_release(), influxdb_admin_password="wrong")
@@ -318,7 +318,7 @@ def test_what_speaks_against_the_upgrade_leaves_the_revived_release_serving(flee
     assert one.version("influx1") == "1.4.3"
 
 
-def test_metadata_that_somebody_deleted_is_told_and_nothing_touched(fleet: Callable[..., Fleet]) -> None:
+def test_deleted_metadata_is_reported_and_nothing_changes(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", *RECORDED)
     one.sh(
         "influx1",

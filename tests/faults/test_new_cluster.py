@@ -45,7 +45,7 @@ class Move(Cluster):
         return self.couch(NEW)
 
     def jobs(self) -> list[str]:
-        """Return the replications that the new cluster was told to do."""
+        """Return the replication jobs configured on the new cluster."""
         return [
             row["id"] for row in self.new.get("_replicator", "_all_docs")["rows"] if row["id"].startswith("dbfleet")
         ]
@@ -118,7 +118,7 @@ def test_a_killed_controller(move: Move, name: str, earlier: int) -> None:
     assert move.jobs() == []
 
 
-def test_documents_that_the_new_cluster_refuses_are_named_and_come_when_it_takes_them(move: Move) -> None:
+def test_rejected_documents_are_reported_and_copied_once_accepted(move: Move) -> None:
     move.new.put("accounts")
     guard = move.new.put("accounts", "_design/guard", body={"validate_doc_update": FORBIDS})
     run = move.run(fleet_accept=["documents-there"])
@@ -131,7 +131,7 @@ def test_documents_that_the_new_cluster_refuses_are_named_and_come_when_it_takes
     assert run.nodes[OLD]["data"] == "same"
 
 
-def test_documents_of_the_new_clusters_own_are_not_mixed_with_others(move: Move) -> None:
+def test_existing_target_documents_are_not_mixed_with_migrated_ones(move: Move) -> None:
     move.new.put("accounts")
     move.new.put("accounts", "of its own", body={})
     run = move.run()
@@ -139,7 +139,7 @@ def test_documents_of_the_new_clusters_own_are_not_mixed_with_others(move: Move)
     assert move.jobs() == [] and "metrics/east" not in move.new.get("_all_dbs")
 
 
-def test_who_still_writes_is_found_before_anything_is_compared(move: Move) -> None:
+def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
     with Load(move.old) as clients:
         run = move.run(**OFF)
     assert (run.code, run.statuses()) == (2, {OLD: "failed"})

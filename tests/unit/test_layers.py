@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""docs/architecture.md draws which room uses which: here the imports are held to it."""
+"""Checks the imports against the package dependency diagram in docs/architecture.md."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ IMPORT = re.compile(r"plugins\.(module_utils|plugin_utils)(?:\.(\w+))?[\w.]* imp
 
 
 def drawn(folder: str) -> set[tuple[str, str]]:
-    """Return the arrows of the picture that follows the name of the folder."""
+    """Return the arrows of the picture that follows the name of the directory."""
     text = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
     picture = text.partition(f"`plugins/{folder}`")[2].partition("flowchart TD\n")[2].partition("```")[0]
     lines = [[room.strip() for room in line.split("-->")] for line in picture.splitlines()]
@@ -26,7 +26,7 @@ def drawn(folder: str) -> set[tuple[str, str]]:
 
 
 def used(folder: str) -> set[tuple[str, str, str]]:
-    """Return room, folder and room of every import from one room into another."""
+    """Return the importing package, directory and imported package of every cross-package import."""
     found = set()
     for file in (ROOT / "plugins" / folder).rglob("*.py"):
         room = file.relative_to(ROOT / "plugins" / folder).parts[0].removesuffix(".py")
@@ -49,5 +49,5 @@ def test_layers_use_what_their_arrows_lead_to(folder: str) -> None:
     assert arrows - inside == set(), "drawn, and not used"
 
 
-def test_what_runs_on_the_node_needs_nothing_of_the_controller() -> None:
+def test_node_code_does_not_depend_on_controller_code() -> None:
     assert {use for use in used("module_utils") if use[1] == "plugin_utils"} == set()

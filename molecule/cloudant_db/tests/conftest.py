@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the earlier steps of the scenario wrote down, and a node as it is now."""
+"""Fixtures for the state recorded earlier in the scenario and for a node's current state."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
 def printed(host: Host, script: Path) -> list[str]:
-    """Return what a script prints on the node."""
+    """Run a script on the node and return its output."""
     return host.check_output(script.read_text(encoding="utf-8")).splitlines()
 
 
@@ -35,20 +35,20 @@ def name(host: Host) -> str:
 
 @pytest.fixture(scope="module")
 def couch(host: Host) -> Couch:
-    """The node's server, asked from the controller."""
+    """A client on the controller for the node's server."""
     return Couch(host.ansible.get_variables()["ansible_host"], ADMIN)
 
 
 @pytest.fixture
 def holdings_before(name: str) -> dict[str, Any]:
-    """What the node held before anything was done."""
+    """The node's data before the upgrade."""
     found: dict[str, Any] = json.loads((NOTES / f"holdings-{name}.json").read_text(encoding="utf-8"))
     return found
 
 
 @pytest.fixture
 def configuration_before(name: str) -> list[str]:
-    """The node's configuration before anything was done."""
+    """The node's configuration before the upgrade."""
     return (NOTES / f"configuration-{name}.txt").read_text(encoding="utf-8").splitlines()
 
 
@@ -60,13 +60,13 @@ def configuration(host: Host) -> list[str]:
 
 @pytest.fixture
 def effects_before(name: str) -> list[str]:
-    """What the node looked like between the upgrade and the second run."""
+    """The node's files and processes between the upgrade and the second run."""
     return (NOTES / f"effects-{name}.txt").read_text(encoding="utf-8").splitlines()
 
 
 @pytest.fixture
 def effects(host: Host) -> list[str]:
-    """What the node looks like now."""
+    """The node's current files and processes."""
     return printed(host, SCENARIO.parent / "shared" / "effects.sh")
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The clients of the balancer noticed nothing of the upgrade."""
+"""The upgrade did not affect the balancer's clients."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from conftest import NOTES
 
 @pytest.fixture(scope="module")
 def seen() -> dict[str, Any]:
-    """What they saw."""
+    """The clients' results."""
     found: dict[str, Any] = json.loads((NOTES / "clients.json").read_text(encoding="utf-8"))
     return found
 
@@ -25,16 +25,16 @@ def test_every_request_was_answered(seen: dict[str, Any]) -> None:
     assert seen["failures"] == []
 
 
-def test_nobody_was_given_old_data(seen: dict[str, Any]) -> None:
+def test_no_client_read_stale_data(seen: dict[str, Any]) -> None:
     assert seen["stale"] == []
 
 
-def test_every_node_has_all_that_was_written(seen: dict[str, Any]) -> None:
+def test_every_node_has_every_write(seen: dict[str, Any]) -> None:
     assert seen["lost"] == []
 
 
 def test_report_says_how_long_a_node_was_out_of_service(seen: dict[str, Any], upgrade_report: dict[str, Any]) -> None:
-    """The balancer takes the node back some time after its /_up is well again."""
+    """The balancer marks the node up some time after its /_up recovers."""
     timeline = upgrade_report["nodes"][0]["timeline"]
     [upgrade] = [phase for phase in timeline if phase["phase"] == "upgrade"]
     told = re.search(r"out of service for (\d+) s", upgrade["detail"])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every node serves the new release, is the member it was, and holds what it held."""
+"""Every node runs the new version and keeps its identity and data."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def test_node_is_in_service(couch: Couch) -> None:
     assert couch.up() == {"status": "ok", "seeds": {}}
 
 
-def test_no_flag_would_take_it_out_at_the_next_start(couch: Couch, configuration: list[str]) -> None:
+def test_no_maintenance_flag_is_left_for_the_next_start(couch: Couch, configuration: list[str]) -> None:
     assert couch.get("_node", "_local", "_config", "couchdb")["maintenance_mode"] == "false"
     assert {line for line in configuration if line.startswith("maintenance_mode")} <= {FLAG}
 
@@ -45,13 +45,13 @@ def test_view_returns_every_account(couch: Couch) -> None:
     assert couch.get("accounts", "_design", "reports", "_view", "by_note")["rows"] == [{"key": None, "value": 142}]
 
 
-def test_members_are_those_before(couch: Couch, holdings_before: dict[str, Any]) -> None:
+def test_membership_is_unchanged(couch: Couch, holdings_before: dict[str, Any]) -> None:
     connected, configured = holdings_before["members"]
     assert len(connected) == len(NODES)
     assert couch.members() == (connected, configured)
 
 
-def test_every_document_is_there_and_who_may_read_it(couch: Couch, holdings_before: dict[str, Any]) -> None:
+def test_documents_and_security_objects_are_preserved(couch: Couch, holdings_before: dict[str, Any]) -> None:
     before = holdings_before["databases"]
     assert sum(len(one["documents"]) for one in before.values()) > 1000
     assert before["accounts"]["security"]["members"]["names"] == ["clerk"]
@@ -62,11 +62,11 @@ def test_every_document_is_there_and_who_may_read_it(couch: Couch, holdings_befo
 
 
 @pytest.mark.parametrize("words", ["; ours", "level = warning", "# ours", "-name couchdb@", "-setcookie "])
-def test_configuration_has_what_the_user_set(configuration: list[str], words: str) -> None:
+def test_custom_settings_are_preserved(configuration: list[str], words: str) -> None:
     assert any(line.startswith(words) for line in configuration)
 
 
-def test_configuration_is_what_it_was_and_nothing_of_dpkg_is_beside_it(
+def test_configuration_is_unchanged_and_has_no_dpkg_leftovers(
     configuration: list[str], configuration_before: list[str]
 ) -> None:
     assert any(line.startswith("== ./vm.args.dpkg-old ") for line in configuration_before)
@@ -74,7 +74,7 @@ def test_configuration_is_what_it_was_and_nothing_of_dpkg_is_beside_it(
 
 
 def settings(configuration: list[str]) -> list[str]:
-    """Return what the user wrote."""
+    """Return the custom settings."""
     return [line for line in configuration if line not in ADDED and not line.endswith("by dbfleet.upgrade")]
 
 
@@ -82,12 +82,12 @@ def test_default_settings_are_those_of_the_version(host: Host) -> None:
     assert host.check_output("dpkg --verify couchdb | grep -v ' c ' || true") == ""
 
 
-def test_nothing_is_left_of_the_change(host: Host) -> None:
+def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert not host.file(f"{STATE}/lock").exists
     assert not host.file(f"{STATE}/maintenance.json").exists
 
 
-def test_state_directory_is_for_root_alone(host: Host) -> None:
+def test_state_directory_is_root_only(host: Host) -> None:
     assert (host.file(STATE).user, host.file(STATE).mode) == ("root", 0o700)
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The balancers run the new version, the virtual address is where it was, and no client noticed more than one retry cures."""
+"""The balancers run the new version, the virtual address is on its original host, and no request needed more than one retry."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_services_run(host: Host) -> None:
     assert host.service("keepalived").is_running
 
 
-def test_virtual_address_is_where_it_was(host: Host, name: str) -> None:
+def test_virtual_address_is_on_its_original_host(host: Host, name: str) -> None:
     address = host.ansible.get_variables()["cloudant_lb_virtual_address"]
     assert (f"inet {address}/" in host.check_output("ip -o addr show")) == (name == "lb1")
 
@@ -53,7 +53,7 @@ def test_configuration_was_carried_over(host: Host) -> None:
     assert host.check_output("find /etc/haproxy -name '*.dpkg-*'") == ""
 
 
-def test_nothing_is_left_of_the_change(host: Host) -> None:
+def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert not host.file("/var/lib/dbfleet/lock").exists
     assert not host.file("/var/lib/dbfleet/cloudant_lb_out.json").exists
 
@@ -64,7 +64,7 @@ def test_client_lost_nothing() -> None:
     assert seen["lost"] == 0
 
 
-def test_report_reports_for_how_long_the_address_was_down(report: dict[str, Any], name: str) -> None:
+def test_report_has_the_downtime_of_the_virtual_address(report: dict[str, Any], name: str) -> None:
     node = next(node for node in report["nodes"] if node["name"] == name)
     assert node["status"] == "done"
     [note] = [note for note in node["swap"]["notes"] if note.startswith("The virtual address was polled")]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node as it is now, and what the earlier steps of the scenario wrote down of it."""
+"""Fixtures for a node's current state and for the state recorded earlier in the scenario."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ def name(host: Host) -> str:
 
 @pytest.fixture
 def effects(host: Host) -> list[str]:
-    """What the node looks like now."""
+    """The node's current files and processes."""
     return host.check_output((SHARED / "effects.sh").read_text(encoding="utf-8")).splitlines()
 
 
 @pytest.fixture
 def effects_before(name: str) -> list[str]:
-    """What the node looked like between the upgrade and the second run."""
+    """The node's files and processes between the upgrade and the second run."""
     return (NOTES / f"effects-{name}.txt").read_text(encoding="utf-8").splitlines()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every node is of the new release, and is what it was."""
+"""Every node runs the new version and is otherwise unchanged."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ STATE = "/var/lib/dbfleet"
 
 @pytest.fixture(scope="module")
 def couch(host: Host, name: str) -> Couch:
-    """The server of a database node, asked from the controller."""
+    """A client on the controller for a database node."""
     if not name.startswith("db"):
         pytest.skip("a load balancer")
     return Couch(host.ansible.get_variables()["ansible_host"], ADMIN)
@@ -43,7 +43,7 @@ def test_new_version_serves(couch: Couch) -> None:
     assert couch.up()["status"] == "ok"
 
 
-def test_members_are_those_before_and_every_document_is_there(couch: Couch, name: str) -> None:
+def test_membership_and_documents_are_preserved(couch: Couch, name: str) -> None:
     before = json.loads((NOTES / f"holdings-{name}.json").read_text(encoding="utf-8"))
     now = json.loads(json.dumps(holdings(couch)))
     assert len(before["members"][0]) == 3
@@ -51,7 +51,7 @@ def test_members_are_those_before_and_every_document_is_there(couch: Couch, name
     assert now == before
 
 
-def test_credentials_and_membership_are_as_they_were(host: Host, couch: Couch, name: str) -> None:
+def test_credentials_and_membership_are_unchanged(host: Host, couch: Couch, name: str) -> None:
     before = (NOTES / f"credentials-{name}.txt").read_text(encoding="utf-8").splitlines()
     now = host.check_output((SCENARIO / "credentials.sh").read_text(encoding="utf-8")).splitlines()
     assert any(line.startswith("-setcookie ") for line in before)
@@ -59,16 +59,16 @@ def test_credentials_and_membership_are_as_they_were(host: Host, couch: Couch, n
 
 
 @pytest.mark.parametrize("words", ["level = warning", "maintenance_mode = false"])
-def test_configuration_has_what_the_user_set_and_no_maintenance(host: Host, couch: Couch, words: str) -> None:
+def test_configuration_has_custom_settings_and_no_maintenance_flag(host: Host, couch: Couch, words: str) -> None:
     assert words in host.file("/opt/cloudant/etc/local.ini").content_string.splitlines()
 
 
-def test_files_of_ones_own_are_there(host: Host, couch: Couch) -> None:
+def test_custom_files_are_preserved(host: Host, couch: Couch) -> None:
     found = host.file("/opt/cloudant/etc/certificate.pem")
     assert (found.content_string, found.user, found.mode) == ("of ours\n", "cloudant", 0o640)
 
 
-def test_balancer_has_the_configuration_it_had(balancer: Host) -> None:
+def test_balancer_configuration_is_preserved(balancer: Host) -> None:
     assert "maxconn 600" in balancer.file("/etc/haproxy/haproxy.cfg").content_string
     assert balancer.service("haproxy").is_running
     assert balancer.service("keepalived").is_running
@@ -85,7 +85,7 @@ def test_one_balancer_has_the_virtual_address(balancer: Host, name: str) -> None
     assert held is (name == "lb1")
 
 
-def test_nothing_is_left_of_the_change(host: Host) -> None:
+def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert host.file(STATE).mode == 0o700
     left = ("lock", "maintenance.json", "cloudant_lb_out.json")
     assert [file for file in left if host.file(f"{STATE}/{file}").exists] == []

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the earlier steps of the scenario wrote down, and both clusters as they are now."""
+"""Fixtures for the state recorded earlier in the scenario and for both clusters."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
 def note(name: str) -> Any:
-    """Return what was written down."""
+    """Return a recorded result."""
     return json.loads((NOTES / name).read_text(encoding="utf-8"))
 
 
@@ -39,6 +39,6 @@ def new() -> Couch:
 
 @pytest.fixture(scope="module")
 def clients() -> dict[str, Any]:
-    """What the clients saw."""
+    """The clients' results."""
     found: dict[str, Any] = note("clients.json")
     return found

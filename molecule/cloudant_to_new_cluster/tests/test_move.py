@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All that anybody was told is written is in the new cluster, and the old one is as it was."""
+"""Every acknowledged write is in the new cluster, and the old cluster is unchanged."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ OF_THE_CLUSTER = ("_replicator", "_global_changes")
 
 @pytest.fixture(scope="module")
 def both(old: Couch, new: Couch, clients: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Who may use each database, and the revisions of each document, but for what the clients went on to write."""
+    """Each database's security object and document revisions, excluding the clients' later writes."""
     left_out = (*OF_THE_CLUSTER, clients["database"])
     before, after = (holdings(couch)["databases"] for couch in (old, new))
     return tuple({name: one for name, one in held.items() if name not in left_out} for held in (before, after))
@@ -29,7 +29,7 @@ def test_clients_lost_nothing(clients: dict[str, Any]) -> None:
 
 
 def test_every_document_is_there(both: tuple[dict[str, Any], dict[str, Any]]) -> None:
-    """All of its leaves are, so that conflicts and deletions count."""
+    """Compares all leaf revisions, to cover conflicts and deletions."""
     before, after = both
     assert sum(len(one["documents"]) for one in before.values()) > 1000
     assert {name: one["documents"] for name, one in before.items()} == {
@@ -37,7 +37,7 @@ def test_every_document_is_there(both: tuple[dict[str, Any], dict[str, Any]]) ->
     }
 
 
-def test_the_same_people_may_use_them(both: tuple[dict[str, Any], dict[str, Any]]) -> None:
+def test_security_objects_are_equal(both: tuple[dict[str, Any], dict[str, Any]]) -> None:
     assert {name: one["security"] for name, one in both[0].items()} == {
         name: one["security"] for name, one in both[1].items()
     }
@@ -71,7 +71,7 @@ def test_no_replication_is_left(new: Couch) -> None:
     assert [row["id"] for row in rows if not row["id"].startswith("_design/")] == []
 
 
-def test_the_report_says_so() -> None:
+def test_report_confirms_the_migration() -> None:
     report = note("report-moved/report.json")
     assert report["ok"] and [(node["name"], node["status"], node["data"]) for node in report["nodes"]] == [
         ("db1", "done", "same")

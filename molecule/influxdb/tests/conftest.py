@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the earlier steps of the scenario wrote down, and a node as it is now."""
+"""Fixtures for the state recorded earlier in the scenario and for a node's current state."""
 
 from __future__ import annotations
 
@@ -32,20 +32,20 @@ def name(host: Host) -> str:
 
 @pytest.fixture
 def influx(host: Host) -> Influx:
-    """The node's server, asked from the controller."""
+    """A client on the controller for the node's server."""
     return Influx(host.ansible.get_variables()["ansible_host"])
 
 
 @pytest.fixture(scope="module")
 def state(host: Host) -> dict[str, str]:
-    """Owner, group, mode and size of everything in the state folder, whose own path is the empty one."""
+    """Owner, group, mode and size of every entry in the state directory. The empty path is the directory itself."""
     lines = host.check_output("find /var/lib/dbfleet -printf '%P\t%u %g %m %s\n'").splitlines()
     return dict(line.split("\t") for line in lines)
 
 
 @pytest.fixture
 def holdings_before(name: str) -> dict[str, Any]:
-    """What the node held before anything was done."""
+    """The node's data before the upgrade."""
     return json.loads((NOTES / f"holdings-{name}.json").read_text(encoding="utf-8"))
 
 
@@ -63,13 +63,13 @@ def client_operations(influx: Influx) -> dict[str, int]:
 
 @pytest.fixture
 def effects_before(name: str) -> list[str]:
-    """What the node looked like between the upgrade and the second run."""
+    """The node's files and processes between the upgrade and the second run."""
     return (NOTES / f"effects-{name}.txt").read_text(encoding="utf-8").splitlines()
 
 
 @pytest.fixture
 def effects(host: Host) -> list[str]:
-    """What the node looks like now."""
+    """The node's current files and processes."""
     script = SCENARIO.parent / "shared" / "effects.sh"
     return host.check_output(script.read_text(encoding="utf-8")).splitlines()
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The reports say what happened."""
+"""Checks the reports of both runs."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ import pytest
 
 @pytest.fixture
 def node(upgrade_report: dict[str, Any], name: str) -> dict[str, Any]:
-    """What the report of the upgrade says of the node."""
+    """The node's entry in the upgrade report."""
     return next(node for node in upgrade_report["nodes"] if node["name"] == name)
 
 
-def test_upgrade_is_well(upgrade_report: dict[str, Any]) -> None:
+def test_upgrade_is_healthy(upgrade_report: dict[str, Any]) -> None:
     assert upgrade_report["ok"] is True
     assert [(node["name"], node["status"]) for node in upgrade_report["nodes"]] == [
         ("influx1", "done"),
@@ -25,7 +25,7 @@ def test_upgrade_is_well(upgrade_report: dict[str, Any]) -> None:
     ]
 
 
-def test_data_is_proved_equal(node: dict[str, Any]) -> None:
+def test_data_is_verified(node: dict[str, Any]) -> None:
     assert node["data"] == "same"
     assert node["fingerprint"]["level"] == "points"
     assert node["fingerprint"]["differences"] == []
@@ -35,7 +35,7 @@ def test_data_is_proved_equal(node: dict[str, Any]) -> None:
     assert node["fingerprint"]["before"]["values"] > 120000
 
 
-def test_backup_is_proved(node: dict[str, Any]) -> None:
+def test_backup_is_verified(node: dict[str, Any]) -> None:
     assert node["backup"]["verified"]
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes run the new release, and hold what they held."""
+"""The nodes run the new version and keep their data."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ CONFIG = "/etc/influxdb/influxdb.conf"
 BACKUP = "backup/influxdb-1.3.9-1.4.3"
 
 
-def test_new_release_serves(influx: Influx) -> None:
+def test_new_version_serves(influx: Influx) -> None:
     assert influx.wait() == "1.4.3"
 
 
 def test_package_is_the_new_one(host: Host, name: str) -> None:
-    # rpm, which influx3 has, tells the release of the package apart.
+    # influx3 uses rpm, which reports the package release separately.
     assert host.package("influxdb").version == ("1.4.3" if name == "influx3" else "1.4.3-1")
 
 
@@ -51,7 +51,7 @@ def config(host: Host) -> list[str]:
         pytest.param("  # max-body-size = 25000000", id="of the new release"),
     ],
 )
-def test_configuration_is_the_new_one_with_the_user_s_settings(config: list[str], line: str) -> None:
+def test_new_configuration_has_the_custom_settings(config: list[str], line: str) -> None:
     assert line in config
 
 
@@ -62,7 +62,7 @@ def static_part(held):
     return {**held, "points": points, "grants": grants}
 
 
-def test_everything_is_still_there(influx: Influx, holdings_before: dict[str, Any]) -> None:
+def test_static_data_is_preserved(influx: Influx, holdings_before: dict[str, Any]) -> None:
     before = static_part(holdings_before)
     assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
     assert static_part(holdings(influx)) == before
@@ -73,7 +73,7 @@ def test_production_data_matches_the_model(influx, model, client_operations):
     assert production.differences(influx, model) == []
 
 
-def test_state_folder_is_for_root_alone(state: dict[str, str]) -> None:
+def test_state_directory_is_root_only(state: dict[str, str]) -> None:
     assert state[""].startswith("root root 700 ")
 
 
@@ -82,11 +82,11 @@ def test_no_lock_is_left(state: dict[str, str]) -> None:
 
 
 @pytest.mark.parametrize("file", ["data/meta.00", "fingerprint.json", "files/var/lib/influxdb/meta/meta.db"])
-def test_copies_are_kept(state: dict[str, str], file: str) -> None:
+def test_backups_are_kept(state: dict[str, str], file: str) -> None:
     assert int(state[f"{BACKUP}/{file}"].split()[-1]) > 0
 
 
-def test_copy_of_the_configuration_is_the_old_one(host: Host) -> None:
+def test_backup_has_the_old_configuration(host: Host) -> None:
     copy = host.file(f"/var/lib/dbfleet/{BACKUP}/files{CONFIG}").content_string
     assert "  max-row-limit = 25000" in copy.splitlines()
     assert "max-body-size" not in copy

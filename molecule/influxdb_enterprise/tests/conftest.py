@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the earlier steps of the scenario wrote down, and a node as it is now."""
+"""Fixtures for the state recorded earlier in the scenario and for a node's current state."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
 def noted(name: str) -> Any:
-    """Return what the scenario kept as JSON."""
+    """Load a JSON file that the scenario saved."""
     return json.loads((NOTES / name).read_text(encoding="utf-8"))
 
 
@@ -33,12 +33,12 @@ def name(host: Host) -> str:
 
 @pytest.fixture
 def effects_before(name: str) -> list[str]:
-    """What the node looked like between the upgrade and the second run."""
+    """The node's files and processes between the upgrade and the second run."""
     return (NOTES / f"effects-{name}.txt").read_text(encoding="utf-8").splitlines()
 
 
 @pytest.fixture
 def effects(host: Host) -> list[str]:
-    """What the node looks like now."""
+    """The node's current files and processes."""
     script = MOLECULE / "shared" / "effects.sh"
     return host.check_output(script.read_text(encoding="utf-8")).splitlines()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the earlier steps of the scenario wrote down, and a node as it is now."""
+"""Fixtures for the state recorded earlier in the scenario and for a node's current state."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
 def note(file: str) -> Any:
-    """Return what a file of JSON holds that an earlier step wrote."""
+    """Load a JSON file that an earlier step wrote."""
     return json.loads((NOTES / file).read_text(encoding="utf-8"))
 
 
@@ -35,13 +35,13 @@ def name(host: Host) -> str:
 
 @pytest.fixture(scope="module")
 def influx(host: Host) -> LegacyInflux:
-    """The node's server, asked from the controller."""
+    """A client on the controller for the node's server."""
     return LegacyInflux(host.ansible.get_variables()["ansible_host"])
 
 
 @pytest.fixture(scope="module")
 def clients() -> dict[str, Any]:
-    """What was seen during the upgrade: "looks" for the password, where it was "told", and what was "written"."""
+    """The clients' results: password scans ("looks"), leaks ("told") and writes ("written")."""
     found: dict[str, Any] = note("clients.json")
     return found
 

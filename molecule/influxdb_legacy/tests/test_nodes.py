@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The nodes run the new release, hold what they held and what was acknowledged since, and have the shard spaces that were wanted."""
+"""The nodes run the new version, keep all stored and acknowledged points, and have the requested shard spaces."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ SPACES = {
 """Those of each database with their durations, in the order in which the server evaluates them."""
 
 
-def test_new_release_serves(influx: LegacyInflux) -> None:
+def test_new_version_serves(influx: LegacyInflux) -> None:
     assert influx.version() == "0.8.3"
 
 
@@ -54,7 +54,7 @@ def test_every_point_that_was_acknowledged_is_there(influx: LegacyInflux, name: 
     assert client.lost() == []
 
 
-def test_shard_spaces_are_those_wanted_in_their_order(influx: LegacyInflux) -> None:
+def test_requested_shard_spaces_exist_in_order(influx: LegacyInflux) -> None:
     found: dict[str, list[tuple[str, str]]] = {}
     for space in influx.get("/cluster/shard_spaces"):
         found.setdefault(space["database"], []).append((space["name"], space["shardDuration"]))
@@ -73,18 +73,18 @@ def test_every_old_shard_is_marked(host: Host) -> None:
     assert marks == ["done."] * len(shards)
 
 
-def test_configuration_is_the_own_one_byte_for_byte(host: Host, name: str) -> None:
+def test_configuration_is_preserved_byte_for_byte(host: Host, name: str) -> None:
     before = (NOTES / f"configuration-{name}.txt").read_text(encoding="utf-8").splitlines()
     assert f"# ours: {name}" in before
     assert host.check_output((SCENARIO / "configuration.sh").read_text(encoding="utf-8")).splitlines() == before
 
 
-def test_nobody_listens_where_the_release_was_asked_before_its_clients(influx: LegacyInflux) -> None:
+def test_temporary_verification_port_is_closed(influx: LegacyInflux) -> None:
     with pytest.raises(ConnectionRefusedError):
         socket.create_connection((influx.address, 18086), timeout=5)
 
 
-def test_nothing_is_left_of_the_change(host: Host) -> None:
+def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert (host.file(STATE).user, host.file(STATE).mode) == ("root", 0o700)
     assert [file for file in ("lock", "influxdb_legacy.json") if host.file(f"{STATE}/{file}").exists] == []
 
@@ -99,11 +99,11 @@ def test_nothing_is_left_of_the_change(host: Host) -> None:
         pytest.param("swap/keep/3", id="shards"),
     ],
 )
-def test_copies_are_kept(host: Host, file: str) -> None:
+def test_backups_are_kept(host: Host, file: str) -> None:
     assert host.file(f"{BACKUP}/{file}").exists
 
 
-def test_journal_tells_what_was_done(host: Host) -> None:
+def test_journal_records_the_steps(host: Host) -> None:
     lines = [json.loads(line) for line in host.file(f"{STATE}/journal.jsonl").content_string.splitlines()]
     assert [(line["phase"], line["status"] or line["event"]) for line in lines] == [
         ("backup", "started"),
@@ -129,5 +129,5 @@ def test_second_run_changed_nothing(host: Host, name: str) -> None:
 
 
 def without_log(effects: list[str]) -> list[str]:
-    """Return what was seen but the server's log, which tells what was asked."""
+    """Return the listing without the server's log, which records every query."""
     return [line for line in effects if not line.startswith(f"{SHARED}/log.txt ")]

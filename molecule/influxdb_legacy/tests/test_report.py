@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The reports say what happened, and nobody's password."""
+"""The reports describe both runs and contain no password."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ NODES = ["influx1", "influx2", "influx3"]
 
 @pytest.fixture
 def node(upgrade_report: dict[str, Any], name: str) -> dict[str, Any]:
-    """What the report of the upgrade says of the node."""
+    """The node's entry in the upgrade report."""
     found: dict[str, Any] = next(node for node in upgrade_report["nodes"] if node["name"] == name)
     return found
 
 
-def test_upgrade_is_well(upgrade_report: dict[str, Any]) -> None:
+def test_upgrade_is_healthy(upgrade_report: dict[str, Any]) -> None:
     assert upgrade_report["ok"] is True
     assert [(node["name"], node["status"]) for node in upgrade_report["nodes"]] == [(name, "done") for name in NODES]
 
@@ -30,7 +30,7 @@ def test_all_nodes_were_changed_in_one_wave(upgrade_report: dict[str, Any]) -> N
     assert upgrade_report["plan"]["waves"] == [NODES]
 
 
-def test_data_is_proved_equal(node: dict[str, Any]) -> None:
+def test_data_is_verified(node: dict[str, Any]) -> None:
     assert node["data"] == "same"
     assert node["fingerprint"]["level"] == "points"
     assert node["fingerprint"]["differences"] == []
@@ -42,14 +42,14 @@ def test_downtime_is_measured(node: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize("folder", ["report-upgrade", "report"])
-def test_password_is_not_in_it(host: Host, folder: str) -> None:
+def test_report_contains_no_password(host: Host, folder: str) -> None:
     password = host.ansible.get_variables()["influxdb_legacy_admin_password"].encode()
     files = [file for file in (NOTES / folder).rglob("*") if file.is_file()]
     assert files
     assert [file.name for file in files if password in file.read_bytes()] == []
 
 
-def test_password_was_no_argument_and_in_no_environment(clients: dict[str, Any]) -> None:
+def test_password_never_appeared_in_process_arguments_or_environments(clients: dict[str, Any]) -> None:
     assert clients["looks"] > 100
     assert clients["told"] == []
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The new release holds what was recorded of the old one, and its users log in with the passwords that they had."""
+"""The new version has the data recorded from the old one, and users log in with their existing passwords."""
 
 from __future__ import annotations
 
@@ -26,17 +26,17 @@ META = "/var/lib/influxdb/meta"
 
 @pytest.fixture(scope="module")
 def address(host: Host) -> str:
-    """Where the node is asked from the controller."""
+    """The node's address as seen from the controller."""
     return str(host.ansible.get_variables()["ansible_host"])
 
 
 def rows(series: list[dict[str, Any]]) -> list[str]:
-    """Return the rows in an order of their own: those of equal time may come in another one (observed)."""
+    """Sort the rows, because those with equal timestamps were observed to change order."""
     return sorted(json.dumps(dict(zip(one["columns"], row, strict=True))) for one in series for row in one["values"])
 
 
 def recorded(measurement: str) -> list[str]:
-    """Return the rows that the real 0.11.1 answered with."""
+    """Return the rows recorded from a real 0.11.1."""
     with gzip.open(RECORDED / f"{measurement}.json.gz", "rt", encoding="utf-8") as stream:
         return rows(json.load(stream)["results"][0]["series"])
 
@@ -78,19 +78,19 @@ def test_users_log_in_with_their_passwords(address: str, login: tuple[str, str])
     Influx(address, login).query("SHOW DATABASES")
 
 
-def test_the_metadata_is_in_the_new_form_and_the_services_own(host: Host) -> None:
+def test_metadata_has_the_new_format_and_belongs_to_the_service_user(host: Host) -> None:
     assert sorted(host.check_output(f"ls {META}").split()) == ["meta.db", "snapshots"]
     owners = host.check_output(f"find {META} -printf '%u:%g\\n' | sort -u").split()
     assert owners == ["influxdb:influxdb"]
 
 
-def test_the_old_metadata_is_kept_for_the_way_back(host: Host) -> None:
+def test_old_metadata_is_kept_for_rollback(host: Host) -> None:
     kept = "/var/lib/dbfleet/backup/influxdb_metastore-0.11.1-1.4.3"
     assert host.file(f"{kept}/metastore/verified.json").exists
     assert host.file(f"{kept}/files{META}/raft.db").size > 0
 
 
-def test_the_listeners_configuration_was_mended(host: Host) -> None:
+def test_listener_configuration_was_fixed(host: Host) -> None:
     """1.4 does not start on the single brackets of 0.11."""
     config = host.file("/etc/influxdb/influxdb.conf").content_string.splitlines()
     assert "[[collectd]]" in config

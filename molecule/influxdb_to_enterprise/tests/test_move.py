@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every data node has all that the server held and the client wrote; the server is retired."""
+"""Every data node has the server's data and the client's writes; the server is retired."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 
 
 def noted(name: str) -> Any:
-    """Return what the scenario kept as JSON."""
+    """Load a JSON file that the scenario saved."""
     return json.loads((NOTES / name).read_text(encoding="utf-8"))
 
 
-def test_every_data_node_has_what_the_server_held(host: Host) -> None:
+def test_every_data_node_has_the_source_data(host: Host) -> None:
     before = noted("holdings.json")
     assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
     for name in ("data1", "data2"):

@@ -1,12 +1,12 @@
 ---
-# Has the scenario's clients.py go on until end_clients.yml. clients_of: its further arguments.
-- name: Let clients go on
+# Runs the scenario's clients.py until end_clients.yml. clients_of: its additional arguments.
+- name: Create the flag file that keeps the clients running
   ansible.builtin.copy:
     content: ""
     dest: "{{ molecule_ephemeral_directory }}/clients-go-on"
     mode: "0644"
 
-- name: Start them
+- name: Start the clients
   ansible.builtin.command:
     argv: "{{ [ansible_playbook_python, '-B', molecule_scenario_directory ~ '/clients.py',
       molecule_ephemeral_directory ~ '/clients-go-on', molecule_ephemeral_directory ~ '/clients.json'] + clients_of }}"

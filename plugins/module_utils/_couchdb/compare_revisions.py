@@ -160,7 +160,7 @@ class Tally(object):
     @property
     def is_complete(self):
         # type: () -> bool
-        """Whether the rows match the counts. A feed shows neither a purge nor that the database was recreated."""
+        """Check that the rows match the counts. A feed shows neither a purge nor that the database was recreated."""
         return self.documents == self.counted
 
     def add(self, source, target):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What replication does not carry: a database's properties, its security object and its _local documents."""
+"""Metadata that replication does not copy: a database's properties, its security object and its _local documents."""
 
 from __future__ import absolute_import, division, print_function
 

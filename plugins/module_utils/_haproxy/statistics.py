@@ -131,13 +131,13 @@ def servers(rows, backend):
 
 def is_out(row):
     # type: (Row) -> bool
-    """Whether the server is given no new request. With a weight of 0 it is not either, though its status stays UP."""
+    """Return whether the server gets no new requests. That includes a weight of 0, although the status stays UP."""
     return row["status"].startswith(OUT) or row["weight"] == 0
 
 
 def is_up(row):
     # type: (Row) -> bool
-    """Whether the server is given requests and no check of it fails; "UP 1/3" is on its way down, and neither out nor up."""
+    """Return whether the server gets requests and passes all checks. "UP 1/3" is going down, and is neither out nor up."""
     return row["status"] in ("UP", "no check") and not is_out(row)
 
 

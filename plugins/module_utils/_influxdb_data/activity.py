@@ -70,7 +70,7 @@ class Period(object):
 
 
 class Changes(object):
-    """What clients did to one key. written: (timestamp, value) of every write."""
+    """Client changes to one key. written: (timestamp, value) of every write."""
 
     def __init__(self, log):
         # type: (bytes) -> None

@@ -23,7 +23,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 class Check(job.Job):
-    """What influxdb_data_check does. Its baseline tells the verification what was already wrong before the change."""
+    """Implements influxdb_data_check. Its baseline lets the verification recognize problems that predate the change."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None

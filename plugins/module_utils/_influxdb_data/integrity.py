@@ -33,7 +33,7 @@ SERIES_SEGMENT = re.compile(r"^[0-9a-f]{4}$")
 
 def is_internal(shard):
     # type: (str) -> bool
-    """Whether a shard holds the server's own statistics, which are not verified."""
+    """Return whether a shard holds the server's own statistics, which are not verified."""
     return shard.startswith(INTERNAL + os.sep)
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the check before a change and the verification after it share: a pass over all shards that can pause and resume."""
+"""Shared base of the check before a change and the verification after it: a resumable pass over all shards."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -141,7 +141,7 @@ class Job(object):
 
     def _has_series_ids(self, path):
         # type: (str) -> bool
-        """Whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
+        """Return whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
         wanted = (os.path.join(path, "index"), os.path.join(path.split(os.sep)[0], "_series"))
         return all(os.path.isdir(os.path.join(self.dirs["data"], one)) for one in wanted)
 

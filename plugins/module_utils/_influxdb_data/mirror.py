@@ -150,7 +150,7 @@ def _is_lost(directory, name, before, names):
 
 def _is_settled(info):
     # type: (os.stat_result) -> bool
-    """Whether a further write would change the modification time. Some file systems store whole seconds."""
+    """Return whether a further write would change the modification time. Some file systems store whole seconds."""
     return time.time() - info.st_mtime > (0.05 if info.st_mtime % 1 else 2.0)
 
 

@@ -39,7 +39,7 @@ MAX_DIFFERENCES = 50
 
 
 class Verification(job.Job):
-    """What influxdb_data_verify does. The counts in its result are those of the oldest snapshot."""
+    """Implements influxdb_data_verify. The counts in its result are those of the oldest snapshot."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
@@ -101,7 +101,7 @@ class Verification(job.Job):
 
     def _was_repaired(self, path, later, live):
         # type: (str, snapshot.Snapshot, Shard) -> bool
-        """Whether a file of the first snapshot that a later one lacks is back. Its values rightly replace those of the later one."""
+        """Return whether a file of the first snapshot that a later one lacks is back. Its values rightly replace those of the later one."""
         return any(source.name in self.snapshots[0].files(path) and source.name not in later.files(path) for source in live.files)
 
     def _check_serving(self, path, live):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the transfer and the comparison share: their options, and a pass over the spans that records its progress."""
+"""Shared base of the transfer and the comparison: their options, and a pass over the spans that records its progress."""
 
 from __future__ import absolute_import, division, print_function
 

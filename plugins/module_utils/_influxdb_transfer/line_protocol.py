@@ -91,7 +91,7 @@ def carries_field(field):
 
 def is_plain(name):
     # type: (bytes) -> bool
-    """Whether a series key or field name cannot affect where the server ends a line."""
+    """Return whether a series key or field name cannot affect where the server ends a line."""
     return b"\n" not in name and b"\\\\" not in name and b'\\"' not in name
 
 
@@ -117,6 +117,6 @@ def line_end(text):
 
 def survives(value):
     # type: (Value) -> bool
-    """Whether a value with valid names arrives intact, at least in a request of its own."""
+    """Return whether a value with valid names arrives intact, at least in a request of its own."""
     text = line(value)
     return value.literal not in NOT_FINITE and line_end(text) in (None, len(text))

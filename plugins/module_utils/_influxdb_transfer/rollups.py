@@ -40,7 +40,7 @@ class Rollups(object):
 
     def computes(self, place, measurement, time):
         # type: (Any, bytes, int) -> bool
-        """Whether a continuous query can have written this timestamp since the migration started."""
+        """Return whether a continuous query can have written this timestamp since the migration started."""
         outputs = [(to_bytes(place.database), to_bytes(place.policy), name) for name in (measurement, b":MEASUREMENT")]
         return any(time >= self._since[output] for output in outputs if output in self._since)
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What transfers and comparisons remember between runs, in the directory "transfer" of the state directory."""
+"""Persistent state of transfers and comparisons, in the "transfer" subdirectory of the state directory."""
 
 from __future__ import absolute_import, division, print_function
 

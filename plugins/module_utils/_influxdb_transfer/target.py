@@ -62,7 +62,7 @@ class Target(object):
 
     def is_empty(self, place, first, last):
         # type: (Place, int, int) -> bool
-        """Whether a time range is known to have no values. Clients may have created a shard since the last listing."""
+        """Return whether a time range is known to have no values. Clients may have created a shard since the last listing."""
         source = u".".join(quote(to_text(name)) for name in place)
         statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(source, first, last)
         try:

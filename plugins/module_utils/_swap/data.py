@@ -52,7 +52,7 @@ class DataChange(object):
 
     def replaced_data(self):
         # type: () -> bool
-        """Whether undo has replaced all data with that of the old version, so that the new version's files are gone."""
+        """Return whether undo has replaced all data with that of the old version, so that the new version's files are gone."""
         return False
 
     def perform(self, note):

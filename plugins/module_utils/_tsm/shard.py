@@ -129,7 +129,7 @@ class Shard(object):
 
     def is_immutable(self):
         # type: () -> bool
-        """Whether the TSM files alone hold the content: there are no tombstones, and the WAL is empty."""
+        """Return whether the TSM files alone hold the content: there are no tombstones, and the WAL is empty."""
         return self._log.is_empty() and all(sorter.is_empty() for sorter in self._deleted.values())
 
     def columns(self):

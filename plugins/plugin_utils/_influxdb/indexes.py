@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an upgrade or a rollback does to series files and indexes: the option for node_swap, and the findings for the plan."""
+"""Effects of an upgrade or rollback on series files and indexes: the option for node_swap, and the findings for the plan."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ class Address:
 
     @property
     def everywhere(self) -> bool:
-        """Whether this is a wildcard address. In Go, 0.0.0.0 and [::] both cover IPv4 and IPv6."""
+        """Return whether this is a wildcard address. In Go, 0.0.0.0 and [::] both cover IPv4 and IPv6."""
         return not self.host or _is(self.host, "is_unspecified")
 
     @property

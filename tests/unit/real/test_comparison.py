@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What counts as a loss when a server is looked at from outside."""
+"""Data loss criteria for a server inspected from outside."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which upgrades are rehearsed, out of the packages that somebody has."""
+"""Selection of upgrades to rehearse from the available packages."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ def answer(done: int, pending: int = 0, **more: Any) -> dict[str, Any]:
 
 
 class Node:
-    """Gives answers in turn, each after so many seconds."""
+    """Returns responses in order, each after a delay in seconds."""
 
     def __init__(self, answers: Iterable[dict[str, Any]], seconds: float = 15.0) -> None:
         self.answers = list(answers)
@@ -57,7 +57,7 @@ class Node:
         return Follower(self.ask, self.said.append, driven, limit, lambda: self.time, self.sleep).follow()
 
 
-def test_it_is_queried_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
+def test_polls_until_in_sync_and_shows_progress() -> None:
     node = Node([answer(2, 3000), answer(4, 1500), answer(7, 1500), answer(7, 1500), answer(8)])
     assert node.follow() == answer(8, lag=15.0, seconds=75.0, requests=100)
     assert node.said == [
@@ -69,13 +69,13 @@ def test_it_is_queried_until_all_is_in_sync_and_shows_how_far_it_is() -> None:
     assert node.left == [3600, 3585, 3570, 3555, 3540]
 
 
-def test_more_that_is_written_than_arrives_is_no_rate() -> None:
+def test_growing_backlog_has_no_rate() -> None:
     node = Node([answer(2, 100), answer(2, 400), answer(8)])
     node.follow()
     assert node.said[1] == "2/8 replica pairs, 400 changes pending"
 
 
-def test_it_ends_at_the_limit_with_the_last_response() -> None:
+def test_timeout_returns_the_last_response() -> None:
     node = Node([answer(2, 3000), answer(6, 10)])
     assert node.follow(40) == answer(6, 10, lag=15.0, seconds=40.0, requests=60)
     assert node.left == [40, 25, 10]
@@ -87,13 +87,13 @@ def test_a_node_that_does_not_wait_is_not_queried_without_pause() -> None:
     assert len(node.left) == 6
 
 
-def test_a_refusal_ends_it_at_once() -> None:
+def test_refusal_stops_polling() -> None:
     node = Node([answer(2, 3000), REFUSED])
     assert node.follow() == REFUSED
     assert judged(REFUSED, 3600) == REFUSED
 
 
-def test_nobody_is_requested_a_playbook_that_was_ended() -> None:
+def test_polling_stops_when_the_playbook_is_terminated() -> None:
     node = Node([answer(2, 3000)])
     node.killed_at = 20.0
     with pytest.raises(AnsibleActionFail, match="ended"):
@@ -101,7 +101,7 @@ def test_nobody_is_requested_a_playbook_that_was_ended() -> None:
     assert len(node.left) == 2
 
 
-def test_what_is_in_sync_is_no_failure() -> None:
+def test_in_sync_result_succeeds() -> None:
     assert judged(answer(8), 3600) == answer(8)
 
 
@@ -119,7 +119,7 @@ def test_the_failure_reports_what_was_seen_last() -> None:
         assert words in found["msg"]
 
 
-def test_what_else_is_waited_for_is_shown() -> None:
+def test_other_wait_conditions_are_shown() -> None:
     found = answer(8, in_sync=False, differing_maps=["new", "other"], jobs={"a": 0, "b": 7})
     assert progress(found, 5.0) == (
         "8/8 replica pairs, 7 changes in internal replication jobs, 2 databases with differing shard maps"
@@ -129,5 +129,5 @@ def test_what_else_is_waited_for_is_shown() -> None:
 @pytest.mark.parametrize(
     ("seconds", "words"), [(0.2, "1 s"), (89, "89 s"), (90, "2 min"), (1800, "30 min"), (5400, "1.5 h")]
 )
-def test_times_are_those_a_person_would_say(seconds: float, words: str) -> None:
+def test_durations_are_human_readable(seconds: float, words: str) -> None:
     assert duration(seconds) == words

@@ -24,7 +24,7 @@ ARGUMENTS = {"source": {"host": "old"}, "target": {"host": "new"}, "database": "
         ({"seconds_left": None}, "4000/10000 changes read, 2000/s"),
     ],
 )
-def test_words(changes: dict[str, Any], expected: str) -> None:
+def test_progress_message(changes: dict[str, Any], expected: str) -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
     assert plugin.words({**PROGRESS, **changes}) == expected
 

@@ -17,6 +17,6 @@ from ansible_collections.dbfleet.upgrade.plugins.action import couchdb_replicati
         ("crashing", "7 documents read, crashing"),
     ],
 )
-def test_words(state: str | None, said: str) -> None:
+def test_progress_message(state: str | None, said: str) -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
     assert plugin.words({"docs_read": 7, "state": state}) == said

@@ -7,7 +7,7 @@ from __future__ import annotations
 from ansible_collections.dbfleet.upgrade.plugins.action import couchdb_views as action
 
 
-def test_words() -> None:
+def test_progress_message() -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
     assert plugin.words({"design": "_design/app", "left": 7}) == "_design/app, 7 changes pending"
     assert plugin.words({"design": "_design/app", "left": None}) == "_design/app"

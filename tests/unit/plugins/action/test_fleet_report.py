@@ -122,7 +122,7 @@ def test_wrong_arguments(arguments: dict[str, Any]) -> None:
         run(**arguments)
 
 
-def test_what_the_run_leaves_out_is_filled_in(tmp_path: Path) -> None:
+def test_missing_run_fields_are_filled_in(tmp_path: Path) -> None:
     run(dest=str(tmp_path), run={"id": "r", "started": 5.0, "user": "marta"}, plan={}, nodes=[])
     found = json.loads((tmp_path / "report.json").read_text(encoding="utf-8"))["run"]
     assert found["ended"] > 5.0 and found["controller"] and found["user"] == "marta"

@@ -30,7 +30,7 @@ DEST = "/var/lib/dbfleet/stage/influxdb.conf"
 
 
 class Task:
-    """What the action asks of its task."""
+    """The task interface that the action uses."""
 
     def __init__(self, check_mode: bool) -> None:
         self.check_mode = check_mode

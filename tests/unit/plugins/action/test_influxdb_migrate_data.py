@@ -34,7 +34,7 @@ def progress(done: int, before: int = 0, **more: Any) -> dict[str, Any]:
 
 
 def late(done: int, before: int = 0, **more: Any) -> dict[str, Any]:
-    """What a call ends with whose time is over."""
+    """The result of a call that timed out."""
     found = {
         "failed": True,
         "reason": "limit",

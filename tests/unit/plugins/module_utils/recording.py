@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What genuine servers answered to the questions of the collection: recorded on the way there, and given again in their place.
+"""What real servers answered to the questions of the collection: recorded on the way there, and given again in their place.
 
 All questions go over HTTP, so that this is the one place where each can be seen. A recording is a file in tests/fixtures/answers with the
 questions in the order in which they were asked. One with a method other than GET is a change: what was asked before it and what was asked
@@ -91,13 +91,13 @@ class Recording(object):
             stream.write(u"}\n")
 
     def run_command(self, argv):
-        """What a program said, in place of the program. One that nobody recorded fails the test."""
+        """Replay a command's output. An unrecorded command fails the test."""
         told = {program["run"]: program for program in self.programs}
         found = told[u" ".join(argv)]
         return Result(found["code"], found["out"], found["err"])
 
     def add(self, asked, answer):
-        """Keep an answer, unless it is what the same question was told since the last change."""
+        """Record a response, unless the same request already got it since the last change."""
         exchange = collections.OrderedDict(asked, status=answer.status)
         documents, end = documents_of(answer.text)
         if documents is None:
@@ -171,9 +171,9 @@ def _shown(exchange):
 
 
 class Replay(object):
-    """Answers what was recorded, in the order of the changes.
+    """Replays recorded responses in the order of the changes.
 
-    unknown: the questions that nobody recorded; unasked: the exchanges left over.
+    unknown: unrecorded requests; unasked: unused exchanges.
     """
 
     def __init__(self, recording):
@@ -208,7 +208,7 @@ class Replay(object):
 
 
 class Relay(object):
-    """Passes questions on to a genuine server, and keeps them with their answers. normal: takes out of a text what differs every time."""
+    """Forwards requests to a real server and records them with their responses. normal: removes volatile values from a text."""
 
     def __init__(self, host, port, normal=lambda text: text, recording=None):
         self.recording = recording or Recording()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The clients, with what genuine servers answered. A question that nobody recorded fails: run `tests/lab/lab record` for the release."""
+"""Tests the clients against real responses. An unrecorded request fails: run `tests/lab/lab record` for the version."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -28,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recordi
 
 
 def told(ask, product, release, *arguments, **user):
-    """What the clients make of a recording, which holds all that they ask and nothing else."""
+    """Return the clients' results for a recording, which must contain exactly their requests."""
     replay = Replay(Recording.read(path_of(product, release)))
     with Serving(replay) as serving:
         found = ask(serving.params(**user), *arguments)
@@ -77,7 +77,7 @@ def test_binaries_of_influxdb(release):
 
 
 def test_influxdb_legacy():
-    """From 0.7.3 to 0.8.3 and 0.8.8, each on the folder of the former: all is counted, and found again once it was migrated."""
+    """From 0.7.3 to 0.8.3 and 0.8.8, each on the directory of the former: all is counted, and found again once it was migrated."""
     before, found = None, {}
     for release, ask in influxdb_legacy.SESSIONS.items():
         found[release] = told(ask, "influxdb_legacy", release, before, lambda: None, username="root", password="root")

@@ -19,7 +19,7 @@ def test_files_come_in_the_order_in_which_couchdb_reads_them(tmp_path):
     assert found["vm_args"] == "of vm.args"
 
 
-def test_what_is_no_utf_8_is_read_as_well_as_can_be(tmp_path):
+def test_invalid_utf_8_is_tolerated(tmp_path):
     (tmp_path / "local.ini").write_bytes(b"[admins]\n; caf\xe9\na = b\n")
     found = cloudant_config_info.info(str(tmp_path))
     assert found["files"][0]["content"] == u"[admins]\n; caf\ufffd\na = b\n"

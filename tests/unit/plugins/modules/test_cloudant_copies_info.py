@@ -43,7 +43,7 @@ NODE_LOCAL = {
 
 
 class Handler(BaseHTTPRequestHandler):
-    """Answers with server.answers, all but the open questions to the administrator only."""
+    """Serves server.answers. All but the public endpoints require the administrator's credentials."""
 
     def do_GET(self):
         path = self.path.partition("?")[0]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From 0.7.3 to 0.8.3 with the lab's stand-in for both, in this process and on one folder, as the upgrade has it."""
+"""From 0.7.3 to 0.8.3 with the lab's simulator for both, in this process and on one directory, as the upgrade has it."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -75,7 +75,7 @@ class Transport(object):
 
 
 class Running(object):
-    """A server of a release on a folder, and a client of it."""
+    """A server of a release on a directory, and a client of it."""
 
     def __init__(self, folder, release):
         self.folder = str(folder)
@@ -131,7 +131,7 @@ def fill(server):
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    """The folder that a 0.7.3 left, and its fingerprint."""
+    """The directory that a 0.7.3 left, and its fingerprint."""
     folder = tmp_path_factory.mktemp("old")
     server = Running(folder, "0.7.3")
     fill(server)
@@ -142,7 +142,7 @@ def old(tmp_path_factory):
 
 @pytest.fixture
 def start(old, tmp_path):
-    """Starts releases on a copy of that folder."""
+    """Starts releases on a copy of that directory."""
     started = []
 
     def start(release):

@@ -36,7 +36,7 @@ HOMES = {f"{PACKAGE}.{module}" for plugin in FILTERS.values() for module in plug
 
 
 def loaded_by(*plugins: str) -> set[str]:
-    """What is there of plugin_utils, and whether requests is, when a new process has loaded some plugins."""
+    """Return the plugin_utils modules that a new process imports for some plugins, and whether it imports requests."""
     imports = "".join(f"import ansible_collections.dbfleet.upgrade.plugins.{plugin}\n" for plugin in plugins)
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, sys.path))}
     command = [sys.executable, "-c", f"{imports}import sys\nprint(*sys.modules)"]
@@ -45,7 +45,7 @@ def loaded_by(*plugins: str) -> set[str]:
 
 
 @pytest.mark.parametrize("name", ALL)
-def test_every_function_of_a_filter_is_there_once(name: str) -> None:
+def test_filter_function_names_are_unique(name: str) -> None:
     functions = ALL[name].FUNCTIONS
     names = [function for module in functions.values() for function in module]
     assert len(names) == len(set(names))
@@ -60,25 +60,25 @@ def test_a_filter_applies_a_function_by_its_name() -> None:
     assert apply(["a", "b"], "without", {"a": {"fact": True}, "b": {}}, "fact") == ["b"]
 
 
-def test_an_unknown_function_is_told_with_those_that_there_are() -> None:
+def test_unknown_function_error_lists_the_valid_names() -> None:
     with pytest.raises(AnsibleFilterError, match=r"no function other\. Expected one of: plan, without"):
         dispatcher({"_engine": ("without", "plan")})([], "other")
 
 
-def test_an_error_of_a_function_is_the_filters() -> None:
+def test_function_error_becomes_a_filter_error() -> None:
     spaces = influxdb_legacy.FilterModule().filters()["influxdb_legacy"]
     with pytest.raises(AnsibleFilterError, match="there is no list of shard spaces"):
         spaces(["m"], "wished", {"m": "nothing"}, {})
 
 
 def test_loading_all_filters_is_cheap() -> None:
-    """Otherwise every task that uses one pays for what all of them need, on every node."""
+    """Otherwise every task that uses one filter pays for the imports of all filters, on every node."""
     assert loaded_by(*(f"filter.{name}" for name in ALL)) == {f"{PACKAGE}._dispatch"}
 
 
-def test_ansible_playbook_has_loaded_what_filters_use_before_the_first_node_is_looked_at() -> None:
+def test_filter_dependencies_are_preloaded_before_the_first_node_is_inspected() -> None:
     assert loaded_by("action.fleet_package") >= HOMES
 
 
-def test_a_move_reads_no_package_and_has_them_loaded_when_it_asks_the_old_cluster() -> None:
+def test_migration_reads_no_package_and_preloads_when_querying_the_old_cluster() -> None:
     assert loaded_by("action.couchdb_info") >= {f"{PACKAGE}.{module}" for module in cloudant_to_new_cluster.FUNCTIONS}

@@ -79,7 +79,7 @@ def test_reason_is_the_sentence_that_matters(result: dict[str, Any], expected: s
 
 
 def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
-    """Return the facts of a host of which something is wanted."""
+    """Return the facts of a host with requested settings."""
     defaults = {"target_version": "1.4.3", "package": {"file": "x.deb"}, "rollback_package": {}, "accept": []}
     return {"fleet_wish": {**defaults, **of_node, "run": {"canary": 0, "report_dir": "/r", **(run or {})}}}
 
@@ -217,7 +217,7 @@ def test_the_planner_gets_what_is_wanted_of_a_node_and_what_can_be_undone() -> N
     assert (node["unfinished"], node["last"]) == (None, last)
 
 
-def test_the_way_back_is_the_upgrade_turned_round() -> None:
+def test_rollback_reverses_the_upgrade() -> None:
     back = {"name": "a", "from": "1.4.3", "to": "1.3.9", "backup_id": "influxdb-1.3.9-1.4.3", "one_way": False}
     assert waves.to_undo(back) == {**back, "from": "1.3.9", "to": "1.4.3"}
 
@@ -256,7 +256,7 @@ def test_the_nodes_of_a_cluster_that_change_at_once_agree_on_the_first(name: str
     assert waves.turn({"nodes": [*nodes, at_once("db4", "a", 2)]}, name) == expected
 
 
-def test_who_is_behind_is_named() -> None:
+def test_lagging_nodes_are_named() -> None:
     hostvars = {"db1": {"fleet_steps": ["backed up", "stopped"]}, "db2": {"fleet_steps": ["backed up"]}}
     assert waves.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
     assert waves.behind(["db1", "db2"], hostvars, "backed up") == []

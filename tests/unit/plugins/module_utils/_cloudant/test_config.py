@@ -103,7 +103,7 @@ def test_the_new_file_is_in_maintenance_whatever_was_kept(new, kept):
         ("/later/wins", "/srv/cloudant/db", "[couchdb]\ndatabase_dir = /kept\n", "/kept"),
     ],
 )
-def test_the_data_stay_where_they_are(former, default, kept, expected):
+def test_data_directories_are_preserved(former, default, kept, expected):
     name = ("couchdb", "database_dir")
     text = config.carried_over("[a]\n", kept, ({name: former} if former else {}, {name: default}))
     assert values(text).get(name) == expected
@@ -187,7 +187,7 @@ def test_cast_input_for_a_database_node():
     }
 
 
-def test_cast_makes_up_what_a_node_does_not_have():
+def test_cast_generates_missing_values():
     told = config.database_node(ADMINS, "monster")["dbnode"]
     assert (told["uuid"], told["httpd_auth"], told["quorum"]) == ("open_ssl", "open_ssl", {})
 

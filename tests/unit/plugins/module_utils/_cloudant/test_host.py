@@ -31,7 +31,7 @@ def host(tmp_path):
     return Host(str(tmp_path), 30, proc=str(tmp_path / "proc"))
 
 
-def test_a_command_has_no_input_and_what_it_prints_is_kept_private(host, tmp_path):
+def test_command_has_no_stdin_and_private_output(host, tmp_path):
     assert host.execute(["sh", "-c", "cat; echo one; echo two >&2; exit 3"]) == Result(3, "one\ntwo\n", "")
     assert host.execute(["sh", "-c", "echo three"]).out == "three\n"
     assert read(host.log.path) == "one\ntwo\nthree\n"
@@ -65,7 +65,7 @@ def test_a_command_that_does_not_end_resumes_and_is_waited_for(tmp_path):
     assert len(slept) == 2
 
 
-def test_the_running_command_is_written_down(host, tmp_path, monkeypatch):
+def test_running_command_is_recorded(host, tmp_path, monkeypatch):
     monkeypatch.setattr(cloudant_host, "finish", lambda process, limit: None if process.wait() == 0 else 1)
     with pytest.raises(FleetError, match="true has not ended in 30 s; it is still running") as caught:
         host.execute(["true"])
@@ -73,7 +73,7 @@ def test_the_running_command_is_written_down(host, tmp_path, monkeypatch):
     assert '"command": ["true"]' in (tmp_path / "installer.running").read_text()
 
 
-def test_another_process_with_the_number_of_a_former_command_is_none(host, tmp_path):
+def test_reused_pid_is_not_mistaken_for_the_command(host, tmp_path):
     write_json(str(tmp_path / "installer.running"), {"pid": os.getpid(), "ticks": 1, "command": ["cast"]})
     host.wait_for_former()
 
@@ -128,7 +128,7 @@ def test_the_processes_of_a_user(host, tmp_path):
 
 
 class Stubborn(Host):
-    """A host with processes that end by a signal, or by none."""
+    """A host whose processes exit on a given signal, or never."""
 
     def __init__(self, tmp_path, ends_by):
         self.slept = []

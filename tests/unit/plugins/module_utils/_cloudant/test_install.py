@@ -52,11 +52,11 @@ EFFECTS = ("execute", "keep", "write", "link", "rename", "remove", "make_executa
 
 
 class Killed(BaseException):
-    """As kill -9: nothing of the process runs after it."""
+    """Simulates kill -9: no further code of the process runs."""
 
 
 class Machine(Host):
-    """A host below a folder, with the commands of Cloudant Local; killed after so many effects, or parts of commands."""
+    """A simulated Cloudant Local host in a directory. It is killed after a given number of side effects or command steps."""
 
     def __init__(self, folder, kind="db"):
         super(Machine, self).__init__(str(folder / "state"), 30, root=str(folder / "root"), query=self.answer, sleep=lambda seconds: None)
@@ -287,7 +287,7 @@ def refusal(machine, kind="db", **changed):
 
 @pytest.fixture(autouse=True)
 def quick(monkeypatch):
-    """Nothing of this has to outlive a loss of power."""
+    """These tests need no durability across a power loss."""
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 
 
@@ -362,7 +362,7 @@ def test_files_come_back_with_owner_and_mode(machine):
     assert "/opt/cloudant/etc/default.d/old.ini" not in found
 
 
-def test_a_file_of_the_new_version_takes_the_node_not_out_of_maintenance(machine):
+def test_new_configuration_file_does_not_end_maintenance(machine):
     machine.ships = {"/opt/cloudant/etc/local.d/10-own.ini": OWN}
     install(machine)
     assert machine.config()[("couchdb", "maintenance_mode")] == "true"
@@ -389,7 +389,7 @@ def test_a_second_call_has_nothing_to_do(machine):
     assert machine.ran == ran
 
 
-def test_what_is_private_stays_so(machine):
+def test_private_files_stay_private(machine):
     install(machine)
     state = machine.folder / "state"
     assert stat.S_IMODE(os.stat(str(state)).st_mode) == 0o700
@@ -426,7 +426,7 @@ def test_a_server_that_does_not_respond_yet_is_waited_for(machine):
         ("local.ini", "q = 8", "q = many", "config"),
     ],
 )
-def test_what_cast_would_make_another_node_of_is_refused(machine, path, former, new, reason):
+def test_node_whose_identity_cast_would_change_is_refused(machine, path, former, new, reason):
     path = "/opt/cloudant/etc/" + path
     machine.put(path, machine.text(path).replace(former, new))
     error = refusal(machine)
@@ -470,7 +470,7 @@ def test_another_hosts_name_is_refused(machine):
 
 
 @pytest.mark.parametrize("content", [None, b"<html>"])
-def test_an_installer_that_is_none_is_refused(machine, content):
+def test_invalid_installer_is_refused(machine, content):
     path = machine.folder / "installer.bin"
     path.unlink()
     if content:
@@ -496,7 +496,7 @@ def test_another_product_is_refused(machine, packages, version, words):
     untouched(machine, error)
 
 
-def test_root_is_no_user_whose_processes_are_ended(machine):
+def test_root_processes_are_never_terminated(machine):
     error = refusal(machine, user="root")
     assert error.facts["reason"] == "processes"
     untouched(machine, error)
@@ -524,7 +524,7 @@ def test_check_mode_refuses_what_would_be_refused(machine):
     assert refusal(machine, check_mode=True).facts["reason"] == "name"
 
 
-def test_check_mode_sees_that_nothing_is_to_be_done_and_what_is_left(machine):
+def test_check_mode_reports_remaining_work(machine):
     machine.fails = {CAST + " node restart": "no"}
     refusal(machine)
     left = install(machine, check_mode=True)
@@ -556,7 +556,7 @@ def test_no_process_of_a_balancer_is_ended(balancer):
     assert install(balancer, "lb")["changed"]
 
 
-def test_a_configuration_that_haproxy_does_not_take_is_not_put_in_place(balancer):
+def test_invalid_haproxy_configuration_is_not_installed(balancer):
     balancer.refuses = HAPROXY.format("geheim", 501)
     error = refusal(balancer, "lb")
     assert error.facts["reason"] == "haproxy"
@@ -565,14 +565,14 @@ def test_a_configuration_that_haproxy_does_not_take_is_not_put_in_place(balancer
     assert balancer.runs_with["/etc/haproxy/haproxy.cfg"] == (HAPROXY.format("geheim", 500), 0o644)
 
 
-def test_what_an_earlier_cast_made_is_no_correction(balancer):
+def test_earlier_cast_output_is_not_a_manual_correction(balancer):
     balancer.put("/etc/haproxy/haproxy.cfg.cast-1.1.0", "earlier")
     install(balancer, "lb")
     assert balancer.runs_with["/etc/haproxy/haproxy.cfg"][0] == HAPROXY.format("geheim", 501)
     assert balancer.runs_with["/etc/haproxy/haproxy.cfg.cast-1.1.0"][0] == HAPROXY.format("geheim", 500)
 
 
-def test_what_a_person_has_corrected_stays(balancer):
+def test_manual_corrections_are_preserved(balancer):
     balancer.refuses = HAPROXY.format("geheim", 501)
     refusal(balancer, "lb")
     assert refusal(balancer, "lb").facts["reason"] == "haproxy"
@@ -595,7 +595,7 @@ def test_what_a_person_has_corrected_stays(balancer):
         (CAST + " node maintenance", False),
     ],
 )
-def test_a_failed_command_says_where_the_copies_are_and_nothing_secret(machine, command, stopped):
+def test_failed_command_names_the_backups_and_no_secret(machine, command, stopped):
     machine.fails = {command: "cookie monster\nuser admin = {0}\n".format(ADMIN)}
     error = refusal(machine)
     assert (error.facts["stopped"], error.facts["changed"]) == (stopped, True)
@@ -623,7 +623,7 @@ def test_processes_that_do_not_end_are_named(machine):
     assert not any("installer" in command for command in machine.ran)
 
 
-def test_what_the_package_manager_was_interrupted_from_is_ended_first(machine):
+def test_interrupted_package_transaction_is_finished_first(machine):
     machine.fails = {CAST + " system install": "no"}
     refusal(machine)
     assert "dpkg --configure -a" not in machine.ran
@@ -682,7 +682,7 @@ def test_a_full_disk_is_explained(machine, monkeypatch):
     assert machine.ran == []
 
 
-def test_damaged_copies_stop_what_would_use_them(machine):
+def test_damaged_backups_stop_the_steps_that_need_them(machine):
     machine.fails = {CAST + " system install": "no"}
     kept = refusal(machine).facts["kept"]
     copy = os.path.join(kept, machine.path("/opt/cloudant/etc/local.ini").lstrip("/"))
@@ -694,7 +694,7 @@ def test_damaged_copies_stop_what_would_use_them(machine):
     assert "There is no backup" in str(refusal(machine))
 
 
-def test_copies_of_a_change_that_never_began_are_not_used(machine):
+def test_backups_of_an_unstarted_change_are_not_used(machine):
     kept = str(machine.folder / "state" / "backup" / "one" / "cloudant")
     paths = [machine.path("/opt/cloudant/etc")]
     copies.keep(paths, kept)
@@ -704,12 +704,12 @@ def test_copies_of_a_change_that_never_began_are_not_used(machine):
     assert len(os.listdir(os.path.dirname(kept))) == 2
 
 
-def test_copies_that_are_current_are_made_once(machine):
+def test_current_backups_are_not_repeated(machine):
     copies.keep([machine.path("/opt/cloudant/etc")], str(machine.folder / "state" / "backup" / "one" / "cloudant"))
     assert install(machine)["steps"] == ["uninstall", "install", "configure"]
 
 
-def test_without_the_journal_the_copies_are_used_to_resume(machine):
+def test_resumes_from_the_backups_without_a_journal(machine):
     machine.fails = {str(machine.folder / "installer.bin") + " -- -s": "no"}
     refusal(machine)
     (machine.folder / "state" / "installer.json").unlink()
@@ -745,7 +745,7 @@ def test_two_calls_do_not_run_at_once(machine):
     assert install(machine)["changed"]
 
 
-def test_a_command_of_a_killed_call_comes_to_its_end_first(machine):
+def test_command_of_a_killed_call_finishes_first(machine):
     (machine.folder / "state").mkdir()
     running = {"pid": os.getpid(), "ticks": Processes().process(os.getpid()).ticks, "command": ["cast"]}
     write_json(str(machine.folder / "state" / "installer.running"), running)
@@ -787,14 +787,14 @@ def killed(machine, kind, moment):
 
 
 def assert_would_come_back_in_maintenance(machine):
-    """A host that is restarted now starts the server with what is there."""
+    """Assert that the server would start in maintenance mode if the host rebooted now."""
     found = machine.config(tree(machine))
     if found.get(("vendor", "version")) == NEW and ("couchdb", "uuid") in found:
         assert found[("couchdb", "maintenance_mode")] == "true"
 
 
 @pytest.mark.parametrize("kind", ["db", "lb"])
-def test_killed_at_any_effect_and_called_again_the_end_is_the_same(tmp_path, kind):
+def test_resumes_to_the_same_result_after_a_kill_at_any_step(tmp_path, kind):
     plain, wanted = end_state(kind, tmp_path / "plain")
     assert plain.effects > 40
     for moment in range(1, plain.effects + 1):
@@ -811,7 +811,7 @@ def test_killed_at_any_effect_and_called_again_the_end_is_the_same(tmp_path, kin
 
 
 @pytest.mark.parametrize("kind", ["db", "lb"])
-def test_killed_again_and_again_a_little_later_the_end_is_the_same(tmp_path, kind):
+def test_resumes_to_the_same_result_after_repeated_kills(tmp_path, kind):
     _plain, wanted = end_state(kind, tmp_path / "plain")
     (tmp_path / "killed").mkdir()
     machine = Machine(tmp_path / "killed", kind)

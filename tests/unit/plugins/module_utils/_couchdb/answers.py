@@ -33,7 +33,7 @@ NODE_LOCAL = "http://db:5986"
 
 
 def recorded(*titles):
-    """The recorded questions with these titles, each with its answer."""
+    """Return the recorded requests with these titles, each with its response."""
     return {
         RECORDED[title]["request"]: Answer(RECORDED[title]["code"], RECORDED[title]["text"]) for title in titles
     }
@@ -48,7 +48,7 @@ def welcome(version, **more):
 
 
 class Transport(object):
-    """Stands for the client's Transport. A question that is not among the answers is a KeyError and fails the test."""
+    """Replaces the client's Transport. An unrecorded request raises KeyError and fails the test."""
 
     def __init__(self, answers, has_credentials=True):
         self.answers = dict(answers)
@@ -71,10 +71,10 @@ def client_of(transport):
 
 
 class FakeNode(object):
-    """One of several nodes that know each other: keeps the flag, and answers in the words of the recorded servers.
+    """A simulated cluster node that stores the maintenance flag and responds like the recorded servers.
 
-    reads: the section that /_up follows, as a release would; down: nobody answers; cut: names without a connection to it; file: what
-    its last ini file holds of the flag, locked: it cannot write that.
+    reads: the section that /_up follows, which depends on the version; down: does not respond; cut: names of disconnected nodes;
+    file: the flag in its last ini file; locked: that file is not writable.
     """
 
     def __init__(self, name, cluster, version="3.4.3", reads="couchdb"):
@@ -157,7 +157,7 @@ class FakeNode(object):
 
 
 def fake_cluster(count=3, **more):
-    """Nodes couchdb@10.0.0.1 and so on, and what makes a client of one of them out of a module's parameters."""
+    """Return nodes couchdb@10.0.0.1 and so on, and a factory that builds their clients from module parameters."""
     cluster = {}
     nodes = [FakeNode("couchdb@10.0.0.{0}".format(number), cluster, **more) for number in range(1, count + 1)]
 

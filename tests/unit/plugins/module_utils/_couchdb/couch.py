@@ -42,7 +42,7 @@ def pair(**more):
 
 
 class Database(object):
-    """numbered: makes the sequence of a release out of a number."""
+    """numbered: converts a number to the version's sequence format."""
 
     def __init__(self, numbered):
         self.rows = []
@@ -55,7 +55,7 @@ class Database(object):
         self._numbered = numbered
 
     def put(self, name, *revisions, **body):
-        """A document with these leaves, the winner first. deleted: whether that one is; others are fields of its body."""
+        """Store a document with these leaves, the winner first. deleted applies to the winner; others are fields of its body."""
         deleted = body.pop("deleted", False)
         self.remove(name)
         self.last += 1
@@ -65,7 +65,7 @@ class Database(object):
         return self
 
     def remove(self, name):
-        """As a purge does: no feed shows it."""
+        """Purge a document, so that no feed shows it."""
         self.rows = [row for row in self.rows if row[1] != name]
         self.bodies.pop(name, None)
 
@@ -75,13 +75,13 @@ class Database(object):
         return dict(counts, instance_start_time=str(self.made), update_seq=self._numbered(self.last))
 
     def unknown(self, revisions):
-        """What _revs_diff says: those of the revisions that no document has or had."""
+        """Return the revisions that no document has or had, like _revs_diff."""
         known = {name: set(leaves) | set(self.former.get(name, ())) for _seq, name, leaves, _deleted in self.rows}
         found = {name: sorted(set(asked) - known.get(name, set())) for name, asked in revisions.items()}
         return {name: {"missing": missing} for name, missing in found.items() if missing}
 
     def feed(self, since):
-        """Of a cluster one row in many has a sequence, the first among them."""
+        """On a cluster only some rows have a sequence, including the first."""
         rows = []
         for seq, name, revisions, deleted in self.rows:
             if seq <= since:
@@ -214,7 +214,7 @@ class Couch(object):
 
 
 def connector(*servers):
-    """What makes a client of one of the servers out of its options."""
+    """Return a factory that builds a client from a server's options."""
 
     def connect(params):
         for one in servers:

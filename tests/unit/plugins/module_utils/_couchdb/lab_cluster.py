@@ -18,7 +18,7 @@ NOT_FOUND = FleetError("no such copy", reason="not-found")
 
 
 class Cluster(object):
-    """Copies of shards as the nodes tell of them. A copy: uuid, update_seq, the seq of its last document, its checkpoints."""
+    """Shard replicas as the nodes report them. Each has a uuid, update_seq, the seq of its last document, and checkpoints."""
 
     def __init__(self, names=None, version="3.4.3"):
         self.names = list(names or NAMES)
@@ -35,7 +35,7 @@ class Cluster(object):
         self.on_sleep = lambda: None
 
     def add(self, database, ranges=(LOW, HIGH), holders=None, seq=10):
-        """A database whose copies are all in sync."""
+        """Add a database whose replicas are all in sync."""
         by_range = {bounds: list(holders or self.names) for bounds in ranges}
         self.maps[database] = by_range
         for bounds in ranges:
@@ -68,7 +68,7 @@ class Cluster(object):
                     self.push(source, target, database, bounds)
 
     def push(self, source, target, database="db", bounds=LOW, seq=None):
-        """What mem3 writes on both sides after a push: newest entry first, and the older ones behind it."""
+        """Write checkpoints on both sides as mem3 does after a push, newest entry first."""
         begin, end = self.copy(source, database, bounds), self.copy(target, database, bounds)
         identity = "_local/shard-sync-{0}-{1}".format(begin["uuid"], end["uuid"])
         entry = {
@@ -91,7 +91,7 @@ class Cluster(object):
 
 
 class Client(object):
-    """What a client of one node answers. That two threads ask it at once fails the test."""
+    """A fake client of one node. Concurrent use by two threads fails the test."""
 
     def __init__(self, cluster, name):
         self.cluster = cluster

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the modules ask of a cluster of three nodes of CouchDB from 3.0 on, and the data that it then has."""
+"""The modules' requests to a three-node cluster of CouchDB 3.0 or later, and its test data."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -35,7 +35,7 @@ DATABASES = ("odd/n$()+-_", "test")
 
 
 def fill(put):
-    """Give a cluster the data, by a function for a path and what is put there."""
+    """Load the test data through a function that takes a path and a body."""
     for database in DATABASES:
         put("/{0}?q=1&n=3".format(database.replace("/", "%2F").replace("+", "%2B")), None)
     for number in range(3):
@@ -44,7 +44,7 @@ def fill(put):
 
 
 def ask(places, wait):
-    """All that the modules ask. places: the connection's options for each node; wait: until the cluster has come to rest."""
+    """Send all the modules' requests. places: connection options for each node; wait: blocks until the cluster is idle."""
     first = dict(places[0], username=ADMIN[0], password=ADMIN[1], auth="basic", retries=0, node_local_port=1, name=None)
     nodes = [{"host": place["host"], "port": place["port"], "name": None} for place in places]
     told = {"refused": _refusal(dict(first, username=STRANGER[0], password=STRANGER[1]))}
@@ -92,7 +92,7 @@ def _copies(params):
 
 
 def _maintain(params, observers, state):
-    """What the change says, and what the node then tells of itself."""
+    """Return the result of the change and the node's status after it."""
     options = dict(_defaults(cloudant_maintenance.OPTIONS), **dict(params, observers=observers, state=state))
     changed = prepare(options, connect, None, time.time, time.sleep).ensure(state, False)
     return changed["changed"], read_node(connect(params), params["host"], GATHER, None)
@@ -111,7 +111,7 @@ def _refusal(params):
 
 
 class Normal(object):
-    """Takes out of the answers of one cluster what another would answer otherwise: identities, times, sizes, the insides of sequences."""
+    """Removes cluster-specific values from responses: identities, times, sizes and the opaque parts of sequences."""
 
     def __init__(self):
         self._identities = {}

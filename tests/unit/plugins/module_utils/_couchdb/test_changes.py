@@ -57,7 +57,7 @@ def test_an_empty_feed(last, expected):
         (HEAD + ROWS[0] + u'\n\n{"error":"timeout","reason":"x"}\n').encode("utf-8"),
     ],
 )
-def test_what_is_no_whole_feed_never_counts_as_one(text):
+def test_incomplete_feed_is_rejected(text):
     with pytest.raises(ValueError):
         list(changes.read(io.BytesIO(text), 100))
 
@@ -103,7 +103,7 @@ def follow(server, retries, pauses):
     return [(row["id"], sequence) for rows, sequence in found for row in rows]
 
 
-def test_a_feed_that_breaks_is_taken_up_where_it_broke(server, monkeypatch):
+def test_interrupted_feed_resumes(server, monkeypatch):
     monkeypatch.setattr(changes, "PIECE", 60)
     rest = u'{"results":[\n' + ROWS[2] + TAIL
     server.parts = [(HEAD + u",\n".join(ROWS[:2] * 3) + u",\n", True), (HEAD + ROWS[1] + u"\n\n{}", False), (rest, False)]
@@ -115,7 +115,7 @@ def test_a_feed_that_breaks_is_taken_up_where_it_broke(server, monkeypatch):
 
 @pytest.mark.parametrize(("is_cut", "reason"), [(True, "unreachable"), (False, "server")])
 def test_a_feed_that_never_gets_further_is_a_failure(server, is_cut, reason, monkeypatch):
-    """Though it brings rows each time."""
+    """The feed returns rows on every attempt."""
     monkeypatch.setattr(changes, "PIECE", 60)
     server.parts = [(HEAD + ROWS[1] + u",\n" + ROWS[1] + u",\n", is_cut)]
     pauses = []

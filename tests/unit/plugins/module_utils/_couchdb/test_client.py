@@ -101,14 +101,14 @@ def test_up_reports_a_node_that_still_copies_its_seeds():
         (Answer(200, u"OK"), "server"),
     ],
 )
-def test_what_is_no_status_is_never_one(found, reason):
+def test_invalid_status_is_rejected(found, reason):
     with pytest.raises(FleetError) as caught:
         client_of(Transport({"GET /_up": found})).up()
     assert caught.value.facts["reason"] == reason
 
 
 @pytest.mark.parametrize("insists", [True, False])
-def test_public_requests_carry_credentials_only_where_the_server_insists(insists):
+def test_public_requests_carry_credentials_only_if_required(insists):
     unauthorized = answer({"error": "unauthorized", "reason": "Authentication required."}, 401)
     good = Answer(RECORDED["up"]["code"], RECORDED["up"]["text"])
     transport = Transport({"GET /_up": lambda anonymous: unauthorized if anonymous and insists else good})
@@ -116,7 +116,7 @@ def test_public_requests_carry_credentials_only_where_the_server_insists(insists
     assert [anonymous for _question, _body, anonymous in transport.asked] == ([True, False] if insists else [True])
 
 
-def test_a_server_that_insists_is_not_retried_without_credentials():
+def test_server_requiring_authentication_is_not_retried_without_credentials():
     unauthorized = answer({"error": "unauthorized", "reason": "Authentication required."}, 401)
     transport = Transport({"GET /_up": unauthorized}, has_credentials=False)
     with pytest.raises(FleetError) as caught:
@@ -151,7 +151,7 @@ def test_no_name_is_requested_before_the_alias_exists(document):
     assert len(transport.asked) == 1
 
 
-def test_a_value_of_the_configuration_and_none():
+def test_present_and_missing_configuration_values():
     assert client_of(Transport(recorded("config get"))).config("_local", *KEY) == "true"
     assert client_of(Transport(recorded("get unset"))).config("_local", *KEY) is None
 
@@ -202,7 +202,7 @@ def test_thousands_of_databases_that_cannot_be_read_are_not_each_waited_for():
     assert len(transport.asked) == 5 + 1 + 3
 
 
-def test_what_changes_something_is_sent_once():
+def test_mutating_request_is_sent_once():
     transport = Transport(dict(recorded("root"), **{"POST /db/_sync_shards": BUSY, "PUT " + FLAG: BUSY}))
     for change in (lambda client: client.sync_shards("db"), lambda client: client.set_config("_local", KEY[0], KEY[1], "true")):
         with pytest.raises(FleetError):
@@ -296,7 +296,7 @@ def test_the_maps_of_databases_are_found_in_each_version(version, answers):
     assert client_of(Transport(dict(welcome(version), **answers))).shard_maps() == {"metrics/east": SHARDS}
 
 
-def test_a_map_without_sense_is_a_failure():
+def test_malformed_shard_map_fails():
     answers = {"GET /_node/_local/_dbs/_all_docs?include_docs=true": answer({"rows": [{"doc": {"_id": "db"}}]})}
     with pytest.raises(FleetError) as caught:
         client_of(Transport(dict(welcome("3.4.3"), **answers))).shard_maps()
@@ -379,7 +379,7 @@ REFUSED = requests.exceptions.ConnectionError("('x', [Errno 111] Connection refu
 
 
 class Network(requests.adapters.BaseAdapter):
-    """Answers with what stands in outcomes, in order; the last again and again."""
+    """Returns the outcomes in order, and repeats the last."""
 
     def __init__(self, *outcomes):
         super(Network, self).__init__()
@@ -405,7 +405,7 @@ GOOD = (200, b'["x"]')
 
 
 def transport_over(monkeypatch, network, **changes):
-    """The Transport, and how long it paused; proxies and authorities are in the environment."""
+    """Return the Transport and its pauses. Proxies and CA certificates are set in the environment."""
     monkeypatch.setenv("HTTP_PROXY", "http://proxy:1")
     monkeypatch.setenv("HTTPS_PROXY", "http://proxy:1")
     monkeypatch.setenv("REQUESTS_CA_BUNDLE", "/elsewhere.pem")
@@ -445,7 +445,7 @@ def test_every_request_is_counted_also_one_that_is_repeated(monkeypatch):
     assert couchdb_client.Client(transport, "http://db:5984", NODE_LOCAL).requests == 3
 
 
-def test_nothing_is_sent_for_a_user_where_there_is_none_or_none_is_wanted(monkeypatch):
+def test_no_credentials_are_sent_if_absent_or_unwanted(monkeypatch):
     network = Network(GOOD)
     transport, _pauses = transport_over(monkeypatch, network)
     transport.ask("GET", "http://db:5984/_up", anonymous=True)
@@ -516,7 +516,7 @@ def test_a_redirection_is_a_response_and_gets_no_credentials(monkeypatch):
 
 
 class CookieHandler(BaseHTTPRequestHandler):
-    """The session of CouchDB: a cookie for name and password, and nothing without one. server.valid is the cookie of the hour."""
+    """CouchDB session authentication: issues a cookie for a name and password, and requires it. server.valid is the current cookie."""
 
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])).decode("utf-8"))

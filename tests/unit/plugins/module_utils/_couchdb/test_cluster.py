@@ -139,7 +139,7 @@ def test_a_node_with_a_new_name_is_a_fourth_member():
     assert problem(found, "shard-copies-missing")["nodes"] == [FOUR]
 
 
-def test_members_that_are_those_expected_are_no_problem_in_any_order():
+def test_expected_members_match_in_any_order():
     nodes, connect = three()
     assert look(nodes, connect, members=[TWO, THREE, ONE])["problems"] == []
     changed = problem(look(nodes, connect, members=[ONE, TWO, FOUR]), "members-changed")
@@ -165,7 +165,7 @@ def test_one_node_behind_two_addresses():
     assert found["nodes"] == [ONE] and "10.0.0.1:5984, 10.0.0.1:5985" in found["message"]
 
 
-def test_a_name_that_is_not_reported_is_a_problem_where_no_member_lives_at_the_address():
+def test_unreported_name_is_a_problem_if_no_member_has_the_address():
     nodes, connect = fake_cluster(2, version="2.1.0")
     found = look(nodes, connect)
     assert found["problems"] == [] and [node["name"] for node in found["nodes"]] == [ONE, TWO]
@@ -199,7 +199,7 @@ def test_a_single_copy_is_a_problem_only_where_there_are_more_members():
     assert look(nodes, connect)["problems"] == []
 
 
-def test_a_message_names_some_of_many():
+def test_long_list_in_a_message_is_truncated():
     nodes, connect = three()
     for node in nodes:
         node.databases = {"db{0:02d}".format(number): database([ONE]) for number in range(12)}
@@ -207,7 +207,7 @@ def test_a_message_names_some_of_many():
     assert "db09 and 2 more" in found["message"] and len(found["databases"]) == 12
 
 
-def test_a_database_that_cannot_be_read_is_a_problem_and_one_that_was_deleted_is_none():
+def test_unreadable_database_is_a_problem_but_a_deleted_one_is_not():
     nodes, connect = three()
     no_majority = answer({"error": "error", "reason": "no_majority"}, 500)
     deleted = answer({"error": "not_found", "reason": "Database does not exist."}, 404)

@@ -99,7 +99,7 @@ def test_every_difference_is_counted_and_named(pair, source, target, kind):
         assert first[side] == shown
 
 
-def test_what_was_changed_in_the_target_is_newer_and_no_loss(pair):
+def test_target_updates_count_as_newer_not_lost(pair):
     """The target knows the leaves of the source, as former revisions of its own."""
     for name in ("went on", "deleted", "in conflict"):
         pair.source.put(name, "1-a")
@@ -123,8 +123,8 @@ def test_several_databases_in_one_call(pair):
     assert {name: one["equal"] for name, one in found["databases"].items()} == {pair.name: True, "other": False}
 
 
-def test_many_files_say_what_one_does(pair, monkeypatch):
-    """Ten documents at once, of a thousand, with a few lines in the memory."""
+def test_result_is_the_same_with_many_files_as_with_one(pair, monkeypatch):
+    """Compares a thousand documents ten at a time, with a few lines in memory."""
     monkeypatch.setattr(comparison, "PART", 10)
     monkeypatch.setattr(compare_revisions, "BUFFERED", 7)
     most = []
@@ -153,8 +153,8 @@ def test_the_sequences_of_every_version(tmp_path, version):
     assert feeds == ["t%2Fone%2Bx/_changes"] * 3
 
 
-def test_what_is_written_meanwhile_is_moving_and_no_difference(pair):
-    """A document that was written before, and never arrived, is one all the same."""
+def test_concurrent_writes_are_not_differences(pair):
+    """An earlier write that never arrived is still a difference."""
     pair.both("a", "1-a")
     pair.source.put("lost", "1-a")
     feeds = []
@@ -170,14 +170,14 @@ def test_what_is_written_meanwhile_is_moving_and_no_difference(pair):
     assert [first["id"] for first in found["first"]] == ["lost"]
 
 
-def test_what_is_on_its_way_is_given_time(pair):
+def test_waits_for_writes_in_flight(pair):
     pair.source.put("a", "1-a")
     pair.pauses = [lambda: None, lambda: pair.target.put("a", "1-a")]
     found = pair.compare(wait=10)
     assert found["equal"] and not found["moving"] and pair.time == 3
 
 
-def test_a_difference_that_stays_is_one_however_late_it_came(pair):
+def test_late_but_persistent_difference_is_reported(pair):
     """The target refuses what is written during the comparison."""
     writes = [lambda: pair.source.put("refused", "1-a")]
     pair.old.feeds = lambda name: writes and feeds_read(pair.old) > 1 and writes.pop()()
@@ -185,8 +185,8 @@ def test_a_difference_that_stays_is_one_however_late_it_came(pair):
     assert found["differences"] == dict(NONE, missing=1) and not found["moving"]
 
 
-def test_a_document_that_was_purged_meanwhile_is_not_taken_for_there(pair):
-    """No feed tells of it, and neither does one of a database that was made anew under its name."""
+def test_concurrently_purged_document_does_not_count_as_present(pair):
+    """No feed reports a purge, or that a database was recreated under the same name."""
     pair.both("a", "1-a")
     pair.both("b", "1-a")
     pair.new.feeds = lambda name: feeds_read(pair.new) == 2 and pair.target.remove("a")
@@ -227,7 +227,7 @@ def test_the_document_that_each_version_writes_itself(tmp_path, database, differ
     assert pair.compare()["differences"]["revisions"] == differences
 
 
-def test_local_documents_that_nothing_carries_are_named(pair):
+def test_unreplicated_local_documents_are_reported(pair):
     checkpoints = ["6fc80472645f1b63c145f4dfb81856bb", "6fc80472645f1b63c145f4dfb81856bb+continuous", "4XmPf1DGZfvMHL4HIZ.k_A=="]
     pair.source.local = ["_local/" + name for name in checkpoints + ["purge-mrview-x", "settings", "copied"]]
     pair.target.local = ["_local/copied", "_local/6fc80472645f1b63c145f4dfb81856bc"]
@@ -285,7 +285,7 @@ def test_a_disk_that_is_full_is_reported(pair, monkeypatch):
     assert caught.value.facts["reason"] == "disk"
 
 
-def test_a_missing_database_is_no_empty_one(pair):
+def test_missing_database_is_not_treated_as_empty(pair):
     del pair.new.databases[pair.name]
     with pytest.raises(FleetError) as caught:
         pair.compare()

@@ -28,7 +28,7 @@ SHARD = Cluster.shard("default/db")
 
 @pytest.fixture
 def cluster():
-    """Cloudant Local 1.1.0: the node is asked on its loopback, where no member lives, and its name is given."""
+    """Cloudant Local 1.1.0. The node is queried on loopback, which is no member's address, so its name is given."""
     return Cluster(version="2.0.0").add("default/db")
 
 
@@ -39,7 +39,7 @@ def record(cluster, name=C, **changes):
     return json.loads(json.dumps(found))
 
 
-def test_what_is_recorded(cluster):
+def test_recording_contents(cluster):
     cluster.jobs[C] = 7
     cluster.up[C] = "maintenance_mode"
     found = record(cluster)
@@ -68,7 +68,7 @@ def test_only_copies_that_the_node_holds_are_requested(cluster):
     assert not [asked for asked in cluster.asked if "other" in asked[-1]]
 
 
-def test_of_a_history_the_entry_that_counts_travels(cluster):
+def test_only_the_relevant_history_entry_is_returned(cluster):
     for _count in range(5):
         cluster.write(C, database="default/db")
         cluster.push(C, A, "default/db")
@@ -85,7 +85,7 @@ def test_of_a_history_the_entry_that_counts_travels(cluster):
     }
 
 
-def test_checkpoints_of_a_copy_that_is_gone_stay_behind(cluster):
+def test_checkpoints_of_a_deleted_replica_are_omitted(cluster):
     kept = cluster.copy(C, "default/db")["kept"]
     cluster.copies[C, SHARD] = dict(cluster.fresh(), kept=kept)
     assert record(cluster)["shards"][SHARD]["checkpoints"] == []

@@ -50,7 +50,7 @@ def test_a_server_without_replications_has_none():
     assert read(couch.client())["replications"] == []
 
 
-def test_a_database_that_is_deleted_meanwhile_is_none():
+def test_concurrently_deleted_database_is_omitted():
     couch = Couch("old")
     assert sorted(couch.client().databases(["_replicator", "gone"])) == ["_replicator"]
     couch.version = "1.6.1"
@@ -58,7 +58,7 @@ def test_a_database_that_is_deleted_meanwhile_is_none():
 
 
 def test_a_database_that_cannot_be_read_just_now_is_not_left_out():
-    """Asked for many, CouchDB calls it not_found. Whoever moves all databases would never miss it."""
+    """In a bulk request CouchDB reports it as not_found, so a migration of all databases would silently skip it."""
     couch = Couch("old")
     couch.add("slow").put("a", "1-a")
     couch._info = lambda name: {"key": name, "error": "not_found"}

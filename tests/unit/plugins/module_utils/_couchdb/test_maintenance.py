@@ -45,7 +45,7 @@ OUT = {"status": "maintenance_mode", "code": 404}
 
 
 class Clock(object):
-    """Time passes only while somebody sleeps. later: what happens, by second."""
+    """A clock that advances only during sleep. later: scheduled events, by second."""
 
     def __init__(self, later=None):
         self.now = 0.0
@@ -143,7 +143,7 @@ def test_the_section_in_which_the_flag_is_found_comes_first():
     assert writes(nodes) == [(ONE, "PUT", key(ONE, "cloudant"), "true")]
 
 
-def test_a_section_without_effect_is_put_back_and_the_other_tried():
+def test_ineffective_section_is_restored_and_the_other_tried():
     nodes, connect = fake_cluster()
     nodes[0].flag["cloudant"] = "false"
     clock = Clock()
@@ -208,7 +208,7 @@ def test_an_effect_that_comes_late_is_waited_for():
 # Through a peer.
 
 
-def test_a_peer_sets_the_flag_and_the_node_itself_is_judged():
+def test_flag_is_set_through_a_peer_and_verified_on_the_node():
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = "true"
     found = ensure(connect, state="disabled", host="10.0.0.2", node=ONE, up={"host": "10.0.0.1", "port": None})
@@ -217,7 +217,7 @@ def test_a_peer_sets_the_flag_and_the_node_itself_is_judged():
     assert nodes[0].flag["couchdb"] == "false" and nodes[1].flag == UNSET
 
 
-def test_the_status_of_another_node_is_no_proof():
+def test_status_of_another_node_does_not_count():
     nodes, connect = fake_cluster()
     for changes in ({"host": "10.0.0.2"}, {"host": "10.0.0.1", "up": {"host": "10.0.0.3", "port": None}}):
         with pytest.raises(FleetError) as caught:
@@ -277,7 +277,7 @@ def test_a_peer_has_to_see_the_flag():
     ]
 
 
-def test_an_isolated_node_is_not_taken_out_of_service_behind_the_back_of_its_peers():
+def test_isolated_node_does_not_enter_maintenance_unseen_by_its_peers():
     nodes, connect = fake_cluster()
     nodes[0].cut = {TWO, THREE}
     for check_mode in (True, False):
@@ -301,7 +301,7 @@ def test_an_isolated_node_is_not_seen_by_its_peers(state):
     assert "{0} is down".format(ONE) in str(caught.value)
 
 
-def test_a_peer_that_sees_another_flag_is_not_convinced():
+def test_peer_with_a_different_flag_does_not_confirm():
     nodes, connect = fake_cluster()
     nodes[0].flag["cloudant"] = "true"
     impostor = type(nodes[0])(ONE, {})
@@ -311,7 +311,7 @@ def test_a_peer_that_sees_another_flag_is_not_convinced():
         ensure(connect, observers=[PEER])
 
 
-def test_a_stale_flag_in_the_other_section_does_not_worry_peers():
+def test_peer_check_ignores_a_stale_flag_in_the_other_section():
     nodes, connect = fake_cluster()
     nodes[0].flag = {"couchdb": "true", "cloudant": "true"}
     found = ensure(connect, state="disabled", observers=[PEER])
@@ -381,7 +381,7 @@ def test_a_balancer_sees_it_with_its_next_checks(state, rows, seconds, status):
 
 
 @pytest.mark.parametrize("former", [None, "false"])
-def test_a_node_that_a_balancer_does_not_let_go_of_serves_on(former):
+def test_node_stays_in_service_if_a_balancer_does_not_drain_it(former):
     """HAProxy that checks "GET /" sees no maintenance."""
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = former
@@ -397,7 +397,7 @@ def test_a_node_that_a_balancer_does_not_let_go_of_serves_on(former):
     assert "true" not in [body for _name, _method, _path, body in writes(nodes)], "it never left the cluster"
 
 
-def test_balancers_let_go_of_a_node_before_it_leaves_the_cluster():
+def test_balancers_drain_a_node_before_it_leaves_the_cluster():
     nodes, connect = fake_cluster()
     clock = Clock()
     found = ensure_behind(clock, balancer(clock, row("UP"), row("UP"), NOLB), connect, "enabled")
@@ -449,7 +449,7 @@ def test_a_balancer_that_will_never_respond_keeps_no_node_waiting(reason):
         ([FleetError("refused", reason="unreachable")], "couchdbs", "unreachable"),
     ],
 )
-def test_what_is_wrong_with_the_options_is_reported_before_anything_is_changed(rows, backend, reason):
+def test_invalid_options_are_reported_before_any_change(rows, backend, reason):
     nodes, connect = fake_cluster()
     for check_mode in (True, False):
         clock = Clock()
@@ -542,7 +542,7 @@ def test_cast_sets_the_flag_and_the_status_is_judged(state, former, option, flag
     assert not ensure_by_cast(nodes[0], cast, state)["changed"]
 
 
-def test_a_cast_without_effect_is_put_back():
+def test_ineffective_cast_change_is_reverted():
     nodes, _connect = fake_cluster()
     cast = Cast(nodes[0], "cloudant")
     with pytest.raises(FleetError, match="by cast") as caught:
@@ -575,7 +575,7 @@ def test_a_reply_of_cast_is_found_between_other_lines():
 @pytest.mark.parametrize(
     ("changes", "words"), [({"state": "nolb"}, "not support nolb"), ({"observers": [PEER]}, "set node")]
 )
-def test_cast_cannot_do_all(changes, words):
+def test_cast_limitations(changes, words):
     _nodes, connect = fake_cluster()
     with pytest.raises(FleetError, match=words):
         ensure(connect, via="cast", **changes)

@@ -30,7 +30,7 @@ def flag_of(name, couchdb, cloudant):
     return {path.format(name, "couchdb"): couchdb, path.format(name, "cloudant"): cloudant}
 
 
-def test_all_of_a_recorded_node():
+def test_full_result_for_a_recorded_node():
     answers = recorded("root", "membership", "all_dbs", "up a2")
     answers["GET /_node/_local"] = answer({"name": THREE[1]})
     answers["GET /_node/" + THREE[1] + "/_system"] = recorded("system")["GET /_node/_local/_system"]
@@ -81,7 +81,7 @@ def test_a_name_that_the_version_does_not_report_is_the_only_member_at_the_host(
     assert couchdb_node.own_name(client, host, lambda name: ADDRESSES.get(name, [])) == expected
 
 
-def test_a_name_that_the_version_reports_is_believed_without_a_look_at_hosts():
+def test_reported_name_is_used_without_a_host_lookup():
     answers = dict(recorded("root"), **{"GET /_node/_local": answer({"name": "couchdb@elsewhere"})})
     assert couchdb_node.own_name(client_of(Transport(answers)), "db") == "couchdb@elsewhere"
 
@@ -94,7 +94,7 @@ def test_without_a_name_or_an_interface_nothing_is_requested_by_name(version, ho
     assert found["name"] == (None if host == "localhost" else MEMBERS[0])
 
 
-def test_a_name_that_is_given_serves_where_nothing_reports_it():
+def test_given_name_is_used_if_none_is_reported():
     answers = dict(welcome("1.0.0.5-local"), **{"GET /_membership": answer({"all_nodes": MEMBERS, "cluster_nodes": MEMBERS})})
     for host, expected in (("localhost", "cloudant@given"), ("db1.example.com", MEMBERS[0])):
         assert couchdb_node.read_node(client_of(Transport(answers)), host, ["name"], "cloudant@given")["name"] == expected

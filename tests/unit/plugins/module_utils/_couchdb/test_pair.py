@@ -16,12 +16,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 FOUR = {"databases": ["d", "b", "a", "c", "a"], "parallel": 2}
 
 
-def test_one_database_is_answered_as_it_is():
+def test_single_database_result_is_returned_unchanged():
     found = pair.for_each({"databases": None, "database": "a"}, lambda params, _tell: {"of": params["database"]})
     assert found == {"of": "a"}
 
 
-def test_several_are_answered_by_name_and_so_many_at_once():
+def test_multiple_databases_return_by_name_with_limited_concurrency():
     at_work, most = [], []
     both = threading.Event()
 
@@ -39,7 +39,7 @@ def test_several_are_answered_by_name_and_so_many_at_once():
     assert found["changed"] and found["warnings"] == ["of a", "of b", "of c", "of d"] and max(most) == 2
 
 
-def test_one_that_fails_is_reported_when_the_others_are_done():
+def test_failure_is_reported_after_the_other_databases_finish():
     def answer(params, _tell):
         if params["database"] == "b":
             raise FleetError("no such thing", reason="not-found")
@@ -51,7 +51,7 @@ def test_one_that_fails_is_reported_when_the_others_are_done():
     assert caught.value.facts["reason"] == "not-found" and sorted(caught.value.facts["databases"]) == ["a", "b", "c", "d"]
 
 
-def test_many_failures_are_enough():
+def test_stops_after_many_failures():
     def answer(_params, _tell):
         raise FleetError("the server is away", reason="unreachable")
 
@@ -60,7 +60,7 @@ def test_many_failures_are_enough():
     assert "10 of 50 databases failed, and 40 were not started" in str(caught.value)
 
 
-def test_progress_is_reported_all_and_of_one_at_work(monkeypatch):
+def test_progress_covers_all_databases_and_an_active_one(monkeypatch):
     monkeypatch.setattr(pair, "PROGRESS_INTERVAL", 0.01)
     told, enough = [], threading.Event()
 
@@ -78,7 +78,7 @@ def test_progress_is_reported_all_and_of_one_at_work(monkeypatch):
     assert {"databases_done": 0, "databases_total": 1, "database": "a", "progress": {"rows": 7}} in told
 
 
-def test_whoever_listens_can_end_it(monkeypatch):
+def test_progress_listener_can_abort(monkeypatch):
     monkeypatch.setattr(pair, "PROGRESS_INTERVAL", 0.01)
     forever = threading.Event()
 

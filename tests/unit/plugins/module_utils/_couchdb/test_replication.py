@@ -56,19 +56,19 @@ class Clusters(object):
         return replicate(params, connector(self.old, self.new), check_mode, lambda: self.time, self.sleep, self.progress.append)
 
     def sleep(self, seconds):
-        """While one waits, the scheduler does the next thing, or goes on with what it does."""
+        """Advance the scheduler to its next state, or keep the current one."""
         self.time += seconds
         if self.events:
             self.events.pop(0)()
 
     def replaced_by(self, job):
-        """Has the scheduler forget the job when its document is removed, and know of this one a moment after it is written anew."""
+        """Make the scheduler drop the job when its document is removed, and report this one shortly after it is rewritten."""
         remove = self.jobs.remove
         self.jobs.remove = lambda name: self.new.jobs.clear() or remove(name)
         self.events.append(lambda: self.told(job))
 
     def told(self, job, name=NAME):
-        """Has the scheduler know of a job."""
+        """Register a job with the scheduler."""
         known = {"database": "_replicator", "doc_id": name, "source": SOURCE, "target": TARGET, "last_updated": "2026-12-22T05:59:34Z"}
         self.new.jobs[name] = dict(known, **job)
 
@@ -82,7 +82,7 @@ def clusters():
     return Clusters()
 
 
-def test_a_job_is_begun_once(clusters):
+def test_job_is_started_once(clusters):
     found = clusters.ask()
     assert (found["changed"], found["state"], found["document"]) == (True, "initializing", NAME)
     assert clusters.changes() == [("PUT", "_replicator/dbfleet%20http%3A%2F%2Fold%3A5984%20t%2Fone%2Bx%20new")]
@@ -127,7 +127,7 @@ def test_a_job_that_differs_is_replaced(clusters, other):
 
 @pytest.mark.parametrize(("since", "written"), [("0", 0), ("12-g1AAAA", "12-g1AAAA")])
 def test_a_sequence_is_a_number_where_it_can_be(clusters, since, written):
-    """CouchDB 1 is sent it as JSON, and takes no text."""
+    """CouchDB 1 receives the sequence as JSON and rejects a string."""
     clusters.ask(since_seq=since)
     assert clusters.jobs.bodies[NAME]["since_seq"] == written
 
@@ -154,7 +154,7 @@ def test_refused_documents_of_a_completed_job_are_reported(clusters):
     assert "new rejected 5 documents" in found["warnings"][0] and "since_seq" in found["warnings"][0]
 
 
-def test_what_is_pending_is_queried_from_the_source_which_knows(clusters):
+def test_pending_changes_are_queried_from_the_source(clusters):
     clusters.ask()
     clusters.told(RUNNING)
     found = clusters.ask()
@@ -194,7 +194,7 @@ def test_a_crashing_job_says_why(clusters):
         ({"state": "failed", "id": None}, False),
     ],
 )
-def test_a_job_of_somebody_else_is_joined_if_it_is_the_same(clusters, job, joined):
+def test_identical_foreign_job_is_reused(clusters, job, joined):
     clusters.told(dict(RUNNING, **job), "by hand")
     found = clusters.ask()
     assert (found["changed"], found["document"]) == ((False, "by hand") if joined else (True, NAME))
@@ -237,7 +237,7 @@ def test_a_job_is_void_whose_target_was_deleted_since(version, made, again):
 
 
 @pytest.mark.parametrize("check_mode", [True, False])
-def test_who_may_not_write_design_documents_is_refused_before(clusters, check_mode):
+def test_user_who_cannot_write_design_documents_is_refused_early(clusters, check_mode):
     clusters.new.roles = []
     with pytest.raises(FleetError) as caught:
         clusters.ask(check_mode)
@@ -251,7 +251,7 @@ def test_databases_of_the_cluster_itself_are_refused(clusters, more):
     assert caught.value.facts["reason"] == "system" and clusters.changes() == []
 
 
-def test_a_job_is_removed_once_and_that_of_others_is_left(clusters):
+def test_job_is_removed_once_and_foreign_jobs_are_kept(clusters):
     clusters.ask()
     clusters.told(RUNNING, "by hand")
     assert clusters.ask(check_mode=True, state="absent")["changed"] and NAME in clusters.jobs.bodies
@@ -277,7 +277,7 @@ def completed(failures=0, seq="2-g1AAAA"):
     return {"id": None, "state": "completed", "info": dict(STATS, doc_write_failures=failures, checkpointed_source_seq=seq)}
 
 
-def test_one_waits_for_a_round_and_needs_no_other_until_something_is_new(clusters):
+def test_waits_for_a_round_and_repeats_only_after_new_writes(clusters):
     clusters.new.add("new")
     clusters.events = [lambda: clusters.told(RUNNING), lambda: None, lambda: clusters.told(completed())]
     found = clusters.ask(state="completed")
@@ -304,8 +304,8 @@ def test_a_round_that_began_before_is_joined_and_followed_by_another_where_it_ca
     assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
 
 
-def test_what_was_refused_is_read_again_and_counted_once(clusters):
-    """From 3.0 on, a job adds what earlier ones were refused: after a round that heals it, the number is the same."""
+def test_rejected_documents_are_reread_and_counted_once(clusters):
+    """Since 3.0 a job's count includes the rejections of earlier jobs, so it stays the same after a round that fixes them."""
     clusters.new.add("new")
     clusters.ask()
     clusters.told(completed(failures=2))
@@ -355,7 +355,7 @@ def test_a_job_that_progresses_may_take_as_long_as_it_needs(clusters):
     assert clusters.ask(state="completed")["state"] == "completed" and clusters.time > 2000
 
 
-def test_one_that_crashed_is_restarted_for_it_would_wait_for_hours(clusters):
+def test_crashed_job_is_restarted_to_avoid_hours_of_backoff(clusters):
     clusters.new.add("new")
     clusters.ask()
     clusters.told(CRASHING)

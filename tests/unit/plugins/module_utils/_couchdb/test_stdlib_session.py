@@ -39,7 +39,7 @@ PARAMS = {
 
 
 class Handler(BaseHTTPRequestHandler):
-    """Answers with server.title of the recorded answers, to those whom server.insists lets in."""
+    """Serves the recorded response server.title to the clients that server.insists admits."""
 
     def do_GET(self):
         self.server.seen.append((self.path, self.headers.get("Authorization")))
@@ -84,7 +84,7 @@ def test_the_status_is_read_without_the_library(server, title, monkeypatch):
     assert server.seen == [("/_up", None)]
 
 
-def test_credentials_are_sent_where_the_server_insists(server):
+def test_credentials_are_sent_if_required(server):
     server.insists = True
     assert client_of(server, username="admin", password="pw").up()["status"] == "ok"
     assert server.seen == [("/_up", None), ("/_up", GOOD)]
@@ -109,7 +109,7 @@ def test_a_redirection_is_not_followed(server):
     assert server.seen == [("/_up", None)]
 
 
-def test_nobody_there_is_unreachable(server):
+def test_absent_server_is_unreachable(server):
     server.shutdown()
     server.server_close()
     with pytest.raises(FleetError) as caught:
@@ -148,7 +148,7 @@ def test_a_certificate_that_is_not_trusted_is_reported(tls_server):
     sys.version_info < (3, 7) and ssl.OPENSSL_VERSION_INFO >= (3,),
     reason="a Python this old cannot load authorities from memory with OpenSSL 3",
 )
-def test_an_authority_of_ones_own_is_trusted(tls_server):
+def test_custom_ca_is_trusted(tls_server):
     trusted = os.path.join(CERTIFICATES, "certificate.pem")
     assert client_of(tls_server, ssl=True, ca_path=trusted).up()["status"] == "ok"
 

@@ -80,7 +80,7 @@ def test_copies_that_have_caught_up(cluster):
     }
 
 
-def test_no_jobs_prove_nothing(cluster):
+def test_empty_job_queue_does_not_imply_sync(cluster):
     """Seen on real clusters right after the start of a node: no jobs anywhere, and stale."""
     cluster.write(A, 5)
     found = compare(cluster)
@@ -90,12 +90,12 @@ def test_no_jobs_prove_nothing(cluster):
 
 
 def test_updates_count_though_the_number_of_documents_stays(cluster):
-    """The stand-in's copies always have five documents."""
+    """The simulator's replicas always have five documents."""
     cluster.write(B)
     assert compare(cluster)["behind"][0]["source"] == B
 
 
-def test_what_the_node_itself_has_to_give_counts(cluster):
+def test_outgoing_changes_of_the_node_count(cluster):
     cluster.write(C)
     assert [(pair["source"], pair["target"]) for pair in compare(cluster)["behind"]] == [(C, A), (C, B)]
 
@@ -110,7 +110,7 @@ def test_pairs_of_others_count_where_all_are_wanted(cluster):
         assert [(pair["source"], pair["target"]) for pair in found["behind"]] == [(A, B)]
 
 
-def test_jobs_that_wait_forbid_it(cluster):
+def test_pending_jobs_mean_not_in_sync(cluster):
     cluster.jobs[B] = 3
     found = compare(cluster)
     assert not found["in_sync"] and not found["behind"] and found["jobs"][B] == 3
@@ -130,7 +130,7 @@ def test_a_pair_without_checkpoint_is_behind(cluster):
 
 
 def test_checkpoints_of_another_file_do_not_count(cluster):
-    """A copy that was lost and made anew: the other copies keep how far they had come with the old one."""
+    """A replica was lost and rebuilt; the others still have checkpoints for the old one."""
     cluster.copy(C)["uuid"] = "new"
     found = compare(cluster)
     assert [(pair["source"], pair["target"], pair["at"]) for pair in found["behind"]] == [
@@ -151,8 +151,8 @@ def test_checkpoints_of_another_node_do_not_count(cluster):
     assert compare(cluster)["pairs"]["done"] == 0
 
 
-def test_a_copy_that_was_put_back_from_a_backup_is_behind(cluster):
-    """It has its old identity and its old checkpoints; those that the others keep tell of what it has lost."""
+def test_replica_restored_from_a_backup_is_behind(cluster):
+    """The replica has its old identity and checkpoints. The peers' checkpoints cover changes that it has lost."""
     backup = dict(cluster.copy(C), kept=dict(cluster.copy(C)["kept"]))
     cluster.write(A, 5)
     cluster.push(A, C)
@@ -177,7 +177,7 @@ def test_a_missing_copy_of_an_empty_database_is_behind_too():
     assert not compare(cluster)["in_sync"]
 
 
-def test_what_an_empty_copy_lacks_is_nothing():
+def test_empty_replica_has_no_changes_to_sync():
     cluster = Cluster().add("db", seq=0)
     for copy in cluster.copies.values():
         copy["kept"].clear()
@@ -202,14 +202,14 @@ def test_the_last_change_is_requested_once_as_long_as_nothing_changes(cluster):
     assert len([asked for asked in cluster.asked if asked[1] == "maps"]) == 12  # it looked four times
 
 
-def test_a_last_change_after_the_look_began_is_not_wanted(cluster):
+def test_changes_after_the_check_began_are_not_required(cluster):
     cluster.copy(A).update(seq=12, last=14)
     [pair] = compare(cluster)["behind"]
     assert pair["wanted"] == 12
 
 
 def under_load(cluster, delay):
-    """A is written to all the time, and C has what A had so many looks before."""
+    """A receives continuous writes, and C lags behind it by a given number of polls."""
     past = []
 
     def on_sleep():
@@ -229,7 +229,7 @@ def test_a_cluster_under_load_passes_when_it_follows(cluster):
     assert cluster.copy(A)["seq"] == 35, "it never was equal"
 
 
-def test_what_was_written_since_is_wanted_by_the_next_call(cluster):
+def test_later_writes_are_required_by_the_next_call(cluster):
     under_load(cluster, delay=3)
     assert compare(cluster, wait=20)["in_sync"]
     [pair] = compare(cluster, wait=0)["behind"]
@@ -262,14 +262,14 @@ def test_sequences_are_numbers_in_every_form(value, expected):
 
 
 @pytest.mark.parametrize("value", [None, "", "g1AAAA", [], {}])
-def test_what_is_no_sequence_is_refused(value):
+def test_invalid_sequence_is_refused(value):
     with pytest.raises(FleetError) as caught:
         sync.sequence(value)
     assert caught.value.facts["reason"] == "server"
 
 
 def test_sequences_in_text_are_compared_as_numbers(cluster):
-    """As texts, 9 is more than 10."""
+    """As strings, 9 sorts after 10."""
     cluster.copy(A)["seq"] = "10-g1AAAACreJz"
     for document in cluster.copy(A)["kept"].values():
         for entry in document["history"].get(A, []):
@@ -327,7 +327,7 @@ def test_jobs_are_not_requested_by_a_name_that_is_no_longer_the_nodes():
 
 
 def test_nodes_that_know_different_databases_are_not_in_sync(cluster):
-    """A database that was made while the node was away."""
+    """A database was created while the node was down."""
     cluster.own_maps[C] = dict(cluster.maps)
     cluster.add("new")
     found = compare(cluster)
@@ -342,7 +342,7 @@ def test_a_node_that_still_knows_databases_that_are_gone_is_not_in_sync(cluster)
 
 
 def test_the_databases_are_those_of_a_peer(cluster):
-    """The node that was away does not know of it; what it does not have is behind."""
+    """The node that was down does not know the database; its missing replicas count as behind."""
     cluster.own_maps[C] = dict(cluster.maps)
     cluster.add("new")
     for bounds in (LOW, HIGH):
@@ -359,7 +359,7 @@ def test_the_node_itself_may_be_in_maintenance_and_no_other(cluster, status):
     assert refusal(cluster, node=None).facts["problems"][0]["nodes"] == [C]
 
 
-def test_a_cluster_that_is_not_whole_does_not_pass(cluster):
+def test_incomplete_cluster_does_not_pass(cluster):
     cluster.connected = {A: [A, B], B: [A, B], C: [C]}
     error = refusal(cluster)
     assert {problem["id"] for problem in error.facts["problems"]} == {"membership-differs"}
@@ -394,7 +394,7 @@ def test_an_unknown_node_is_refused(cluster):
     assert B in str(refusal(cluster, node="couchdb@10.0.0.4"))
 
 
-def test_a_range_without_copies_or_with_copies_of_strangers_is_refused(cluster):
+def test_range_without_replicas_or_with_replicas_on_non_members_is_refused(cluster):
     cluster.maps["db"][HIGH] = []
     assert "{0} of db has no copies".format(HIGH) in str(refusal(cluster))
     cluster.maps["db"][HIGH] = [A, B, "couchdb@former"]
@@ -402,7 +402,7 @@ def test_a_range_without_copies_or_with_copies_of_strangers_is_refused(cluster):
     assert error.facts["reason"] == "shards" and "couchdb@former" in str(error)
 
 
-def test_nothing_compared_is_no_proof():
+def test_empty_comparison_does_not_pass():
     assert compare(Cluster())["in_sync"], "there is no database"
     for holders, changes in (([A, B], {}), ([C], {}), ([A], {"node": None})):
         assert refusal(Cluster().add("db", holders=holders), **changes).facts["reason"] == "shards"
@@ -422,7 +422,7 @@ def test_a_copy_that_is_lost_while_it_waits_is_behind(cluster):
     assert {pair["at"] for pair in compare(cluster, wait=2)["behind"]} == {None}
 
 
-def test_the_cluster_is_left_alone_longer_than_it_is_queried():
+def test_pauses_last_longer_than_polls():
     now = [0.0]
 
     class Slow(object):
@@ -456,7 +456,7 @@ def test_copies_that_lag_are_pushed_once_where_the_version_can(cluster):
     assert [asked for asked in cluster.asked if asked[1] == "sync_shards"] == [(A, "sync_shards", "db")]
 
 
-def test_what_was_pushed_is_seen_at_the_next_look(cluster):
+def test_pushed_changes_are_seen_at_the_next_poll(cluster):
     cluster.write(A)
     cluster.on_sync_shards = lambda database: cluster.push(A, C, database)
     found = compare(cluster, wait=10)

@@ -33,7 +33,7 @@ def pending(number):
 
 
 class Server(Transport):
-    """Answers the same question with one answer after the other, the last one for ever; a failure is raised."""
+    """Returns successive responses to the same request and repeats the last. A failure is raised."""
 
     def ask(self, method, url, body=None, anonymous=False, headers=None):
         question = "{0} {1}".format(method, url[len("http://db:5984") :])
@@ -64,27 +64,27 @@ class Building(object):
         return found["databases"]["t/one"]
 
 
-def test_what_is_not_built_is_requested():
+def test_unbuilt_views_are_requested():
     building = Building()
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
     assert building.server.asked.count(VIEWED) == 1 and len(building.server.asked) == 5
 
 
-def test_what_is_built_is_left_alone_and_check_mode_builds_nothing():
+def test_built_views_are_skipped_and_check_mode_builds_nothing():
     assert not Building(**{INFO: pending(0)}).run()["changed"]
     building = Building()
     assert building.run(check_mode=True)["changed"] and VIEWED not in building.server.asked
 
 
 @pytest.mark.parametrize("late", [LATE, FleetError("Read timed out", reason="unreachable")])
-def test_one_waits_as_long_as_it_progresses(late):
+def test_waits_while_the_build_progresses(late):
     left = [pending(number) for number in range(100, 0, -1)]
     building = Building(**{INFO: left, VIEWED: [late] * 90 + [BUILT]})
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
     assert building.time == 180
 
 
-def test_one_that_stalls_or_cannot_be_built_is_reported_and_no_failure():
+def test_stalled_or_broken_view_is_reported_without_failing():
     building = Building(**{VIEWED: LATE})
     found = building.run()
     assert "timeout" in found["failures"]["_design/app"] and 60 <= building.time < 65 and not found["changed"]
@@ -92,7 +92,7 @@ def test_one_that_stalls_or_cannot_be_built_is_reported_and_no_failure():
     assert "erlang" in found["failures"]["_design/app"]
 
 
-def test_a_version_that_does_not_report_what_is_left_is_queried_all_the_same():
+def test_version_without_a_pending_count_is_still_queried():
     silent = answer({"name": "x", "view_index": {"updater_running": False}})
     building = Building(**{INFO: silent})
     assert building.run()["changed"] and VIEWED in building.server.asked

@@ -29,7 +29,7 @@ PARAMS = {
 
 
 class HAProxy(requests.Session):
-    """Answers as HAProxy does by its sources (src/stats-html.c, src/server.c) to whoever asks its page or its socket."""
+    """Simulates HAProxy's statistics page and socket, following its sources (src/stats-html.c, src/server.c)."""
 
     def __init__(self, admin=True, checks="UP", **states):
         super(HAProxy, self).__init__()
@@ -70,7 +70,7 @@ class HAProxy(requests.Session):
         return "# " + "".join(",".join(str(cell) for cell in row) + ",\n" for row in [COLUMNS] + rows)
 
     def command(self, line):
-        """What the socket says."""
+        """Return the socket's response."""
         if line == "show stat":
             return self.csv()
         self.asked.append(line)
@@ -85,7 +85,7 @@ class HAProxy(requests.Session):
 
 @pytest.fixture
 def ensure(monkeypatch):
-    """Ask for a state at a balancer; time goes on only while somebody waits."""
+    """Request a server state from a balancer. The clock advances only during waits."""
 
     def ask(balancer, state, check_mode=False, **changes):
         times = [0.0]
@@ -97,7 +97,7 @@ def ensure(monkeypatch):
     return ask
 
 
-def test_a_server_is_drained_and_put_back(ensure):
+def test_server_is_drained_and_reenabled(ensure):
     balancer = HAProxy()
     found = ensure(balancer, "drain")
     assert (found["changed"], found["former"], found["server"]["status"], found["others_up"]) == (True, "ready", "DRAIN", ["data2"])
@@ -112,7 +112,7 @@ def test_others_that_are_not_up_are_not_named(ensure):
     assert ensure(HAProxy(data2="maint"), "maint")["others_up"] == []
 
 
-def test_whether_a_server_that_is_down_is_drained_is_not_shown(ensure):
+def test_drain_state_of_a_down_server_is_not_visible(ensure):
     balancer = HAProxy(checks="DOWN", data1="drain")
     found = ensure(balancer, "ready")
     assert (found["changed"], found["former"], balancer.states["data1"]) == (True, None, "ready")
@@ -128,13 +128,13 @@ def test_check_mode_changes_nothing_and_refuses_what_would_be_refused(ensure):
     assert not ensure(HAProxy(admin=False, data1="drain"), "drain", check_mode=True)["changed"]
 
 
-def test_a_page_that_allows_no_changes_is_reported(ensure):
+def test_read_only_statistics_page_is_reported(ensure):
     with pytest.raises(FleetError, match="does not allow changes") as caught:
         ensure(HAProxy(admin=False), "drain")
     assert caught.value.facts["reason"] == "denied"
 
 
-def test_what_haproxy_does_not_do_is_reported(ensure, monkeypatch):
+def test_action_rejected_by_haproxy_is_reported(ensure, monkeypatch):
     balancer = HAProxy()
     monkeypatch.setattr(balancer, "act", lambda _name, _state: "ERRP")
     with pytest.raises(FleetError, match="did not set the state: ERRP") as caught:
@@ -179,7 +179,7 @@ def test_a_server_that_is_ready_has_to_come_up(ensure):
 
 
 @pytest.mark.parametrize(("admin", "reason"), [(True, None), (False, "denied")])
-def test_a_socket_does_the_same(ensure, monkeypatch, admin, reason):
+def test_state_changes_through_the_socket(ensure, monkeypatch, admin, reason):
     balancer = HAProxy(admin=admin)
     for module in (server, statistics):
         monkeypatch.setattr(module, "query_socket", lambda _params, command: balancer.command(command))

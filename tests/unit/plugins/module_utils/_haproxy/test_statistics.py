@@ -86,7 +86,7 @@ def test_which_servers_take_requests(status, weight, out, up):
     assert (haproxy.is_out(a_server(status, weight)), haproxy.is_up(a_server(status, weight))) == (out, up)
 
 
-def test_what_haproxy_2_6_reports_nodes_in_maintenance(rows):
+def test_haproxy_2_6_status_of_nodes_in_maintenance(rows):
     servers = by_name(rows, "couchdbs")
     assert [haproxy.describe(servers[name]) for name in sorted(servers)] == [
         "couchdb1 (127.0.0.11:5984) UP L7OK/200",
@@ -115,7 +115,7 @@ def test_a_weight_of_0_is_out_though_its_status_stays(rows):
     assert [haproxy.is_out(servers[name]) for name in ("draining", "unchecked", "weightless")] == [True, False, True]
 
 
-def test_numbers_are_numbers_and_names_are_not():
+def test_numeric_fields_are_converted_but_names_are_not():
     [server] = haproxy.servers(haproxy.parse(OLD), "dbfarm")
     assert (server["svname"], server["check_code"], server["comp_in"]) == ("1", 200, None)
     assert "addr" not in server and "" not in server
@@ -131,7 +131,7 @@ def test_numbers_are_numbers_and_names_are_not():
         (OLD.replace("dbfarm,BACKEND,0", "dbfarm,BACKEND"), "truncated"),
     ],
 )
-def test_what_is_no_statistics_is_refused(text, words):
+def test_invalid_statistics_are_refused(text, words):
     with pytest.raises(FleetError, match=words) as caught:
         haproxy.parse(text, "http://lb/stats")
     assert caught.value.facts["reason"] == "server" and "http://lb/stats" in str(caught.value)
@@ -165,30 +165,30 @@ def test_a_node_is_found_by_address_then_by_name(rows, host, port, names, addres
     assert match(haproxy.servers(rows, "couchdbs"), host, port, names, addresses) == expected
 
 
-def test_an_address_goes_before_a_name(rows):
+def test_address_takes_precedence_over_name(rows):
     assert match(haproxy.servers(rows, "couchdbs"), "couchdb1", addresses=["127.0.0.12"]) == "couchdb2"
 
 
-def test_an_ipv6_address_is_one(rows):
+def test_ipv6_address_is_recognized(rows):
     server = dict(haproxy.servers(rows, "couchdbs")[0], addr="[FD00::1]:5984")
     assert match([server], "fd00::1", 5984) == "couchdb1"
 
 
-def test_without_addresses_names_are_all_there_is():
+def test_matches_by_name_without_addresses():
     servers = haproxy.servers(recorded("page.csv"), "couchdbs")
     assert match(servers, "couchdb2.example.com") == "couchdb2"
     with pytest.raises(FleetError, match=r"None of the servers .* is 127.0.0.12:5984.*couchdb2 NOLB.*show-legends"):
         match(servers, "127.0.0.12", 5984)
 
 
-def test_a_number_of_an_address_is_no_name():
+def test_address_octet_does_not_match_a_name():
     [server] = haproxy.servers(haproxy.parse(OLD), "dbfarm")
     assert match([server], "1") == "1"
     with pytest.raises(FleetError):
         match([server], "1.2.3.4")
 
 
-def test_two_servers_of_one_node_are_not_guessed_between(rows):
+def test_two_servers_for_one_node_are_ambiguous(rows):
     with pytest.raises(FleetError, match=r"More than one .* is 127.0.0.11\.") as caught:
         match(haproxy.servers(rows, "couchdbs"), "127.0.0.11", names=["couchdb2"])
     assert caught.value.facts["reason"] == "match"
@@ -223,7 +223,7 @@ def test_the_overview_of_one_backend(rows):
     assert found["frontends"][0] == {"name": "http-in", "status": "OPEN", "sessions": 0, "requests": 7}
 
 
-def test_the_overview_of_all(rows):
+def test_overview_of_all_backends(rows):
     found = haproxy.overview(rows)
     assert [(backend["name"], backend["status"], backend["requests"]) for backend in found["backends"]] == [
         ("couchdbs", "UP", 7),
@@ -240,7 +240,7 @@ def test_an_old_version_counts_sessions_where_it_has_no_requests():
 
 
 class Session(requests.Session):
-    """Keeps what would be sent, and answers."""
+    """Records requests and returns a response."""
 
     def __init__(self, status, text):
         super(Session, self).__init__()
@@ -265,7 +265,7 @@ def page(monkeypatch, status=200, text=OLD, **changes):
     return rows, request, settings
 
 
-def test_the_page_is_requested_csv(monkeypatch):
+def test_page_is_requested_as_csv(monkeypatch):
     rows, request, settings = page(monkeypatch)
     assert rows == haproxy.parse(OLD)
     assert request.url == "http://lb:8404/_haproxy_stats;csv"
@@ -306,13 +306,13 @@ def test_a_refusal_says_why(monkeypatch, status, changes, reason, words):
 
 
 @pytest.mark.parametrize("url", ["http://me:pass-word-1@lb/stats", "lb:8404/stats", "unix:/run/haproxy.sock"])
-def test_a_url_is_one_and_holds_no_user(monkeypatch, url):
+def test_url_must_be_valid_and_without_credentials(monkeypatch, url):
     with pytest.raises(FleetError) as caught:
         page(monkeypatch, url=url)
     assert "pass-word-1" not in str(caught.value)
 
 
-def test_a_page_that_nobody_serves_is_reported():
+def test_unreachable_page_is_reported():
     with contextlib.closing(socket.socket()) as free:
         free.bind(("127.0.0.1", 0))
         url = "http://127.0.0.1:{0}/stats".format(free.getsockname()[1])
@@ -323,7 +323,7 @@ def test_a_page_that_nobody_serves_is_reported():
 
 @pytest.fixture
 def folder():
-    """Short: the path of a socket has at most 107 bytes."""
+    """A short directory, because a socket path is limited to 107 bytes."""
     path = tempfile.mkdtemp()
     yield path
     shutil.rmtree(path)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What real programs printed when they failed: dpkg 1.21, influxd 0.11 to 1.8, HAProxy 2.6, CouchDB 3.4."""
+"""Error output of real binaries: dpkg 1.21, influxd 0.11 to 1.8, HAProxy 2.6, CouchDB 3.4."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -37,7 +37,7 @@ def get(path):
 
 @pytest.fixture
 def folder(tmp_path):
-    """A folder with what metadata folders hold, and more."""
+    """A directory with what metadata directories hold, and more."""
     made = tmp_path / "meta"
     (made / "snapshots").mkdir(parents=True)
     put(made / "meta.db", "metadata", 0o600)

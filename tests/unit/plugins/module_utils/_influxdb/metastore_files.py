@@ -28,7 +28,7 @@ def meta_00():
 
 
 def unpack(name, folder):
-    """The recorded folders meta, data and wal of a server."""
+    """The recorded directories meta, data and wal of a server."""
     with tarfile.open(os.path.join(METASTORE, name)) as archive:
         archive.extractall(str(folder))
 

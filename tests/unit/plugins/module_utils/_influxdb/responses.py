@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What genuine InfluxDB servers answered their administrator, given again in place of the library's client, to be changed at will."""
+"""Replays editable administrator responses of real InfluxDB servers in place of the library's client."""
 
 from __future__ import absolute_import, division, print_function
 

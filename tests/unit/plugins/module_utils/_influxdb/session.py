@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the modules ask of a server of InfluxDB from 0.10 on, and the data that it then has: small, and odd in every way that was met."""
+"""The modules' requests to InfluxDB 0.10 or later, and a small data set with every edge case encountered."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -105,7 +105,7 @@ PROGRAMS = (
 
 
 def ask(params):
-    """All that the modules ask; what the administrator was told."""
+    """Send all the modules' requests and return the administrator's results."""
     known = dict(params, username=ADMIN[0], password=ADMIN[1])
     told = {"info": ask_metadata(known)}
     for username, password in ((None, None), READER, STRANGER):
@@ -122,12 +122,12 @@ def ask(params):
 
 
 def ask_metadata(params):
-    """What the module influxdb_info asks of an administrator's server."""
+    """Send the requests of influxdb_info as an administrator."""
     return read_info(connect(params), ["metadata", "shards"], True)
 
 
 def _refusal(client):
-    """Why somebody is told no metadata."""
+    """Return the reason why a user is denied the metadata."""
     try:
         read_metadata(client)
     except FleetError as error:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The folders of a real 0.10.3 with shards in the formats b1 and bz1, and an influx_tsm that converts these."""
+"""The directories of a real 0.10.3 with shards in the formats b1 and bz1, and an influx_tsm that converts these."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -37,7 +37,7 @@ Points without fields filtered:      0
 
 
 class Tsm(object):
-    """influx_tsm: converts every file below the data folder into what the real one made of it. step is called at each of its steps."""
+    """influx_tsm: converts every file below the data directory into what the real one made of it. step is called at each of its steps."""
 
     def __init__(self, made):
         self.made = made

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whole swaps from 0.11.1, whose metastore is restored in between: stale backups, kills at every effect, and the way back."""
+"""Whole swaps from 0.11.1, whose metastore is restored in between: stale backups, kills at every effect, and the rollback."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -40,7 +40,7 @@ class OldHost(swaps.Host):
         shutil.copy(files.META, self.path("backup", "meta.00"))
 
     def _write(self, release):
-        """0.11 starts empty on a folder without its file; points that are written change neither file."""
+        """0.11 starts empty on a directory without its file; points that are written change neither file."""
         if release == NEW and os.path.exists(self.path("meta", "raft.db")):
             self.running = ""
         elif release == OLD and self.calls and not os.path.exists(self.path("meta", "raft.db")):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whole swaps that convert shards while the service is down: failures, kills at every effect, and the way back."""
+"""Whole swaps that convert shards while the service is down: failures, kills at every effect, and the rollback."""
 
 from __future__ import absolute_import, division, print_function
 

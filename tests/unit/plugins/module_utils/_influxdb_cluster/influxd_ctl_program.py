@@ -4,7 +4,7 @@
 
 """A cluster of InfluxDB Enterprise in place of servers: its meta node, and the influxd-ctl that backs it up and restores it.
 
-What the program prints is from the manual of InfluxDB Enterprise; the files are those of a genuine portable backup.
+What the program prints is from the manual of InfluxDB Enterprise; the files are those of a real portable backup.
 """
 
 from __future__ import absolute_import, division, print_function

@@ -30,14 +30,14 @@ NOW = 1795243800.5  # 2026-11-21T06:50:00Z
 
 @pytest.fixture
 def folder(tmp_path):
-    """A proved backup, in which shard 4 expires soon."""
+    """A verified backup, in which shard 4 expires soon."""
     old = Cluster([dict(one, expires="2026-11-21T07:00:00Z" if one["id"] == 4 else None) for one in WRITTEN])
     backup(dict(PARAMS, dest=str(tmp_path / "east"), verify_only=False), old, old, lambda: NOW, False)
     return str(tmp_path / "east")
 
 
 def put(cluster, folder, check_mode=False, now=NOW):
-    """What the module returns, and how long it waited."""
+    """Return the module's result and the time it waited."""
     slept = []
     return restore(dict(PARAMS, backup=folder), cluster, cluster, lambda: now, slept.append, check_mode), len(slept)
 
@@ -152,7 +152,7 @@ def test_a_meta_node_that_learns_late_is_waited_for(folder):
     assert put(cluster, folder)[1] == 2
 
 
-def test_what_has_expired_since_is_not_missed(folder):
+def test_data_expired_since_the_backup_is_not_missing(folder):
     cluster = Cluster()
     looks = [[], [one for one in WRITTEN if one["id"] != 4]]
     cluster.shards = lambda: looks.pop(0)

@@ -19,7 +19,7 @@ ADDRESSES = [{"host": "data1", "port": None}, {"host": "data2", "port": 9086}]
 
 
 class DataNode(object):
-    """What a data node answers, look by look; the last answer stays."""
+    """Returns one data node response per poll, and repeats the last."""
 
     url = "http://data1:8086"
 
@@ -41,7 +41,7 @@ def stats(points, **queues):
 
 
 def read(first, second, **params):
-    """What the module returns, and how long it slept."""
+    """Return the module's result and the time it slept."""
     slept = []
     clients = {"data1": first, "data2": second}
     asked = dict({"data_nodes": ADDRESSES, "port": 8086, "node_id": None, "looks": 3, "interval": 10.0}, **params)

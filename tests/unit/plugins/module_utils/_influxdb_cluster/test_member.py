@@ -24,7 +24,7 @@ DOWN = FleetError("connection refused", reason="server")
 
 
 class Leader(object):
-    """The leader of the meta nodes. does: whether it carries out what it is asked; fails: what it answers then."""
+    """The meta leader. does: whether it executes requests; fails: its failure response."""
 
     def __init__(self, members, shards=(), does=True, fails=None, late=0):
         self._members, self._shards = list(members), list(shards)
@@ -62,7 +62,7 @@ class Leader(object):
 
 
 def change(leader, check_mode=False, nodes=None, **params):
-    """What the module returns, and how long it waited."""
+    """Return the module's result and the time it waited."""
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
     given.update({"state": "present", "force": False, "accept": []}, **params)

@@ -24,7 +24,7 @@ GB = 10**9
 
 
 class Cluster(object):
-    """Meta nodes, and data nodes with points, that do what they are told as genuine ones do."""
+    """Meta nodes, and data nodes with points, that do what they are told as real ones do."""
 
     def __init__(self, data_nodes=tuple(DATA)):
         self.data_nodes = list(data_nodes)

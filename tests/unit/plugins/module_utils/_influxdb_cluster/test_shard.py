@@ -30,7 +30,7 @@ def shard(*owners, **changes):
 
 
 class Leader(object):
-    """The leader of the meta nodes, who does what he is asked. size: that of a new copy, None for that of its source."""
+    """A meta leader that executes requests. size: that of a new replica, None for that of its source."""
 
     def __init__(self, *shards, **options):
         self._shards = list(shards)
@@ -109,7 +109,7 @@ def test_an_owner_is_never_copied_onto():
         ("replica-differs", [owner("data1"), owner("data3")], {"state": "absent", "nodes": Nodes(values={"data3:8088": [1]})}),
     ],
 )
-def test_what_would_harm_data_is_refused_before_anything_is_done(reason, owners, params):
+def test_unsafe_operations_are_refused_before_any_change(reason, owners, params):
     leader = Leader(shard(*owners))
     refused(reason, leader, **params)
     refused(reason, leader, check_mode=True, **params)

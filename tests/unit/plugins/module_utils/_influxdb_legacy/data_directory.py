@@ -49,7 +49,7 @@ def migrated(shard):
 
 
 class Folders(object):
-    """The folders below path; each shard holds 100 bytes."""
+    """The directories below path; each shard holds 100 bytes."""
 
     def __init__(self, path, shards=("00001", "00002", "00003")):
         self.path = str(path)

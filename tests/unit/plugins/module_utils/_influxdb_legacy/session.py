@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the modules ask of InfluxDB 0.7 and 0.8 on the way from the one to the other, and the data that the servers then have."""
+"""The modules' requests during an upgrade from InfluxDB 0.7 to 0.8, and the test data."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -68,7 +68,7 @@ def fill(post):
 
 
 def taken(params, baseline=None):
-    """A fingerprint, or what comparing with one tells."""
+    """Return a fingerprint, or the result of comparing with one."""
     options = dict(params, level="points", bucket="7d", since="", until="", row_budget=1000, baseline=baseline, max_differences=20)
     return fingerprint(options, connect(options), lambda: NOW)
 
@@ -83,7 +83,7 @@ def ask_0_7(params, _before, _migrated):
 
 
 def ask_0_8(params, before, migrated):
-    """0.8.3 on the folder of 0.7.3: nothing is there, spaces are made, the data is migrated. migrated: waits for the end of that."""
+    """0.8.3 on the directory of 0.7.3: nothing is there, spaces are made, the data is migrated. migrated: waits for the end of that."""
     told = {"refused": _refusal(dict(params, username=STRANGER[0], password=STRANGER[1]))}
     told["unmigrated"] = taken(params, before)
     client = connect(params)
@@ -101,7 +101,7 @@ def ask_0_8(params, before, migrated):
 
 
 def ask_later(params, before, _migrated):
-    """0.8.8 on the folder that 0.8.3 migrated."""
+    """0.8.8 on the directory that 0.8.3 migrated."""
     return {"info": _info(params), "again": taken(params, before)}
 
 

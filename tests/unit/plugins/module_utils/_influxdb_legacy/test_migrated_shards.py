@@ -158,7 +158,7 @@ def test_markers_alone_are_not_trusted_where_no_new_shard_holds_data(folders):
 
 
 def test_data_in_a_new_shard_of_an_old_number_is_not_what_was_migrated(folders):
-    """A server that lost its raft folder counts from 1 again."""
+    """A server that lost its raft directory counts from 1 again."""
     shutil.rmtree(place(folders, "shard_db_v2", "00004"))
     folders.write("db/shard_db_v2/00001/000003.log", b"new")
     assert refusal(folders).facts["reason"] == "not-migrated"

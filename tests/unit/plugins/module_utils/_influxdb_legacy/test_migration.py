@@ -59,7 +59,7 @@ def test_other_pauses_are_refused(text):
 
 
 class Setting(object):
-    """A server, its folders, and a clock that only sleeping moves; each sleep does one of the steps."""
+    """A server, its directories, and a clock that only sleeping moves; each sleep does one of the steps."""
 
     def __init__(self, running, folders):
         self.running, self.node, self.folders = running, running.node, folders

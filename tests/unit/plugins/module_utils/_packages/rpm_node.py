@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A machine below a folder on which rpm has installed a package that rpmbuild made, and rpm's answers about it."""
+"""A machine below a directory on which rpm has installed a package that rpmbuild made, and rpm's answers about it."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whole swaps on a node of folders and fakes: every step failing, the process killed at every effect, and the way back from there."""
+"""Whole swaps on a node of directories and fakes: every step failing, the process killed at every effect, and the rollback from there."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -50,7 +50,7 @@ class Job(object):
 
 
 class Host(object):
-    """A node: one package, one service, a configuration file and a folder of metadata. Each of its effects may be the last."""
+    """A node: one package, one service, a configuration file and a directory of metadata. Each of its effects may be the last."""
 
     def __init__(self, folder):
         self.folder = folder
@@ -804,7 +804,7 @@ class TestKeep(object):
 
 
 class TestServiceState(object):
-    """What scripts of packages change beside the program: it is put right before either release starts on it."""
+    """Side effects of package scripts are reverted before either version starts."""
 
     def packaged(self, host, path, text):
         """Each installation writes this file, as InfluxDB's copies its unit."""
@@ -881,7 +881,7 @@ class TestLeftByNew(object):
     LEFT = "meta/db/_series"
 
     def upgraded(self, host):
-        """A new release that adds a folder to each database."""
+        """A new release that adds a directory to each database."""
         os.mkdir(host.path("meta/db"))
         run = host._run_process
 
@@ -894,7 +894,7 @@ class TestLeftByNew(object):
         return {"left_by_new": [{"folder": host.path("meta"), "pattern": "*/_series"}], "keep": [host.path("meta/meta.db")]}
 
     def seen_by_old(self, host):
-        """Whether the folder was there when the old release started."""
+        """Whether the directory was there when the old release started."""
         seen = []
         start = host.start
         host.start = lambda: (seen.append(os.path.exists(host.path(self.LEFT))), start())[1]
@@ -1050,7 +1050,7 @@ class TestRestored(object):
         swap(host, state="restored", stop_first=True)
         assert host.calls.index("stopped") < host.calls.index("install 1.3.9-1") < host.calls.index("start")
 
-    def test_the_second_call_finds_nothing_to_do(self, host):
+    def test_the_second_restore_finds_nothing_to_do(self, host):
         swap(host)
         swap(host, state="restored")
         before = list(host.calls)
@@ -1318,7 +1318,7 @@ class TestKilled(object):
 
     @pytest.mark.parametrize("behaviour,changes", [row[1:] for row in SCENARIOS], ids=[row[0] for row in SCENARIOS])
     @pytest.mark.parametrize("state", ["swapped", "restored"])
-    def test_at_every_effect(self, tmp_path, host, behaviour, changes, state):
+    def test_killed_at_every_effect(self, tmp_path, host, behaviour, changes, state):
         at = 0
         while True:
             at += 1

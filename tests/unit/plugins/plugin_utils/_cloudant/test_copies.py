@@ -36,7 +36,7 @@ def cluster() -> Any:
 
 
 def recorded(cluster: Any, names: Any = None, sole: bool = False) -> list[Result]:
-    """What the module returned on each node, as it comes to the controller."""
+    """Return each node's module result, as the controller receives it."""
     results = []
     for name in names or cluster.names:
         host = name.partition("@")[2]
@@ -47,7 +47,7 @@ def recorded(cluster: Any, names: Any = None, sole: bool = False) -> list[Result
 
 
 def over_http(cluster: Any, subject: str | None) -> Result:
-    """What cloudant_sync says of the same state."""
+    """Return the result of cloudant_sync for the same state."""
     nodes = [{"host": name.partition("@")[2], "port": 5984, "name": None} for name in cluster.names]
     params = {"nodes": nodes, "node": subject, "all_pairs": False, "databases": None}
     params.update(port=5984, limit=0, wait=0, interval=1)
@@ -132,7 +132,7 @@ def test_recordings_report_what_cloudant_sync_sees(
     assert ("msg" in answer) == ("reason" in outcome)
 
 
-def test_without_a_subject_all_pairs_count_and_nobody_may_be_out(cluster: Any) -> None:
+def test_without_a_subject_all_pairs_count_and_all_nodes_must_be_in_service(cluster: Any) -> None:
     results = recorded(cluster)
     assert compared(results, results)["reason"] == "members"
     cluster.up.clear()
@@ -141,7 +141,7 @@ def test_without_a_subject_all_pairs_count_and_nobody_may_be_out(cluster: Any) -
     assert compared(results, results, "cloudant@none")["reason"] == "not-found"
 
 
-def test_what_the_earlier_recordings_saw_has_to_have_arrived(cluster: Any) -> None:
+def test_changes_in_earlier_recordings_must_have_replicated(cluster: Any) -> None:
     cluster.write(A, 5, DB)
     earlier = recorded(cluster)
     cluster.push(A, C, DB)
@@ -248,7 +248,7 @@ def test_a_single_node_is_compared_with_itself(change: Callable[[Any], None], wo
     assert gone_back({}, after) == []
 
 
-def test_documents_that_are_gone_are_missed() -> None:
+def test_lost_documents_are_detected() -> None:
     [before], [after] = recorded(alone(), sole=True), recorded(alone(), sole=True)
     after["copies"]["shards"][Cluster.shard("a")]["documents"] = 4
     assert gone_back(before, after) == [f"{Cluster.shard('a')} has the document count 4 instead of 5"]

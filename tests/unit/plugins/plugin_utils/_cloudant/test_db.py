@@ -69,7 +69,7 @@ def found(one: dict[str, Any], cluster: dict[str, Any] | None = None, **changes:
     return ids(preflight.preflight(one, cluster=HEALTHY if cluster is None else cluster, **values))
 
 
-def test_each_member_responds_where_its_own_variables_say() -> None:
+def test_each_member_url_comes_from_its_own_variables() -> None:
     hostvars = {
         "db1": {"ansible_host": "10.0.0.1"},
         "db2": {"ansible_host": "10.0.0.2", "cloudant_db_host": "db2.lan", "cloudant_db_port": "6984"},
@@ -99,11 +99,11 @@ def test_a_node_whose_change_began_may_be_without_its_service() -> None:
         ({"msg": "no source has it"}, [("rollback-none", "blocker")]),
     ],
 )
-def test_a_rollback_that_cannot_be_had_is_found(way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
+def test_unavailable_rollback_is_detected(way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
     assert ids(checks.of_way_back(way_back)) == expected
 
 
-def test_settings_in_the_files_of_the_version_are_missed_beforehand() -> None:
+def test_custom_settings_in_packaged_files_are_detected_in_advance() -> None:
     said = """??5?????? c /opt/couchdb/etc/local.ini
 missing     /opt/couchdb/etc/default.d/README
 ??5??????   /opt/couchdb/etc/default.ini
@@ -149,7 +149,7 @@ def test_what_weatherreport_accepts_is_no_finding(result: dict[str, Any]) -> Non
     assert weatherreport.of_weather(result) == []
 
 
-def test_a_node_is_what_it_says() -> None:
+def test_node_record_reflects_the_reported_state() -> None:
     one = node()
     assert (one["version"], one["name"], one["resume"]) == ("3.3.3", "couchdb@10.0.0.1", {})
     assert detection.summary(one, {}, "east", 3)["rank"] == 3
@@ -189,7 +189,7 @@ def test_the_last_change_is_the_one_that_brought_the_version() -> None:
     assert detection.kept(node())["last"] is None
 
 
-def test_a_sound_node_of_a_whole_cluster_has_no_findings() -> None:
+def test_healthy_node_of_a_complete_cluster_has_no_findings() -> None:
     assert found(node()) == []
 
 
@@ -224,7 +224,7 @@ def test_blockers_are_found(one: dict[str, Any], changes: dict[str, Any], expect
     assert found(one, **changes) == [expected]
 
 
-def test_the_absence_of_a_node_whose_change_this_run_ends_is_excused_and_no_other() -> None:
+def test_only_a_node_being_resumed_may_be_down() -> None:
     excused = ["couchdb@10.0.0.1"]
     for id_ in ("in-maintenance", "member-down", "shard-copies-missing"):
         assert found(node(), problem(id_, "couchdb@10.0.0.1"), excused=excused) == []
@@ -232,7 +232,7 @@ def test_the_absence_of_a_node_whose_change_this_run_ends_is_excused_and_no_othe
     assert found(node(), problem("membership-differs", "couchdb@10.0.0.1"), excused=excused) != []
 
 
-def test_a_node_that_is_silent_is_known_by_its_address() -> None:
+def test_unresponsive_node_is_identified_by_address() -> None:
     silent = problem("member-unreached", "10.0.0.1")
     silent["nodes"] = [{"host": "10.0.0.1", "reached": False}, *HEALTHY["nodes"][1:]]
     assert found(node(), silent, excused=["couchdb@10.0.0.1"]) == []
@@ -241,19 +241,19 @@ def test_a_node_that_is_silent_is_known_by_its_address() -> None:
     assert found(node(), two, excused=["couchdb@10.0.0.1"]) == [("member-unreached", "error")]
 
 
-def test_who_is_excused_is_known_from_all_hosts_of_the_cluster() -> None:
+def test_exempt_nodes_are_collected_from_all_cluster_hosts() -> None:
     hostvars = {"db1": {"cloudant_db_node": node(note=NOTE)}, "db2": {"cloudant_db_node": node()}, "db3": {}}
     assert health.excused(node(), hostvars) == ["couchdb@10.0.0.1"]
 
 
-def test_security_that_changed_is_named_and_new_databases_are_nobodys_loss() -> None:
+def test_changed_security_is_reported_and_new_databases_are_not_a_loss() -> None:
     before = json.loads(json.dumps(formats.record(HEALTHY)))
     after = {**HEALTHY, "databases": [{"name": name, "security": {}, "disk_format": 8} for name in "ac"]}
     assert deprecated.changed_security(before, HEALTHY) == []
     assert deprecated.changed_security(before, after) == ["a"]
 
 
-def test_what_a_user_set_is_carried_over_and_what_the_version_brings_is_not() -> None:
+def test_custom_settings_are_carried_over_but_defaults_are_not() -> None:
     paths = [f"{ETC}/{name}" for name in ("vm.args", "local.ini", "local.d/10-a.ini", "default.ini", "default.d/x.ini")]
     paths += [f"{ETC}/local.ini.dpkg-dist", f"{ETC}/vm.args.dpkg-old"]
     assert configuration.placed(paths, f"{ETC}/", "/stage") == [
@@ -309,7 +309,7 @@ def test_a_single_node_needs_no_balancer_and_reports_downtime() -> None:
         ({"reason": "unreachable", "msg": "x"}, []),
     ],
 )
-def test_what_would_keep_a_node_from_leaving_is_found_beforehand(result: dict[str, Any], expected: list[str]) -> None:
+def test_maintenance_blockers_are_found_in_advance(result: dict[str, Any], expected: list[str]) -> None:
     findings = balancers.of_leaving(result)
     assert ids(findings) == [(id_, "error") for id_ in expected]
     assert "What to do" not in "".join(one["message"] + one["remedy"] for one in findings)
@@ -326,9 +326,7 @@ def test_what_would_keep_a_node_from_leaving_is_found_beforehand(result: dict[st
         ("[admins]\na = x\n", "-setcookie monster\n", "3.1.2", []),
     ],
 )
-def test_what_keeps_a_new_version_from_starting_is_found(
-    settings: str, vm_args: str, target: str, expected: list[str]
-) -> None:
+def test_startup_blockers_are_found(settings: str, vm_args: str, target: str, expected: list[str]) -> None:
     found = compatibility.of_start({"files": [ini(settings)], "vm_args": vm_args}, target)
     assert ids(found) == [(id_, "error") for id_ in expected]
 
@@ -344,7 +342,7 @@ def test_what_keeps_a_new_version_from_starting_is_found(
         ("3.5.0", "3.3.3", False),
     ],
 )
-def test_a_new_version_is_kept_to_what_the_former_one_reads(former: str, target: str, kept: bool) -> None:
+def test_new_version_is_pinned_to_formats_the_old_one_reads(former: str, target: str, kept: bool) -> None:
     settings = formats.former_formats(former, target)
     told = formats.of_new_formats(former, target)
     assert ids(told) == [("format-one-way", "warning")] * former.startswith("2") + [("format-former", "info")] * kept
@@ -388,7 +386,7 @@ ASKED = "[notice] 2026-12-17T19:51:33.706354Z couchdb@db2 <0.5783.0> 1dac62b657 
 def test_a_check_of_another_page_is_seen_in_the_log(
     lines: list[tuple[str, str]], expected: list[tuple[str, str]]
 ) -> None:
-    """The lines are those of a genuine 3.3.3 behind HAProxy 2.6."""
+    """The lines come from a real 3.3.3 behind HAProxy 2.6."""
     log = "".join(ASKED.format(*line) for line in lines)
     assert ids(balancers.of_checks({"stdout": "cut off 200 ok\n" + log})) == expected
     assert balancers.of_checks({"rc": 1, "msg": "no such file"}) == []
@@ -419,9 +417,7 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
 @pytest.mark.parametrize(
     ("releases", "tells"), [(["3.3.3", "3.4.3"], True), (["2.3.1", "3.4.3"], False), (["2.0.0"], False)]
 )
-def test_copies_are_requested_on_the_nodes_where_a_version_reports_nobody_else(
-    releases: list[str], tells: bool
-) -> None:
+def test_replicas_are_queried_locally_if_the_version_requires_it(releases: list[str], tells: bool) -> None:
     nodes = [{"reached": True, "api_version": release} for release in releases]
     assert health.tells_all({"nodes": [*nodes, {"reached": False}]}) is tells
 
@@ -442,7 +438,7 @@ def test_what_was_verified_is_reported() -> None:
         ({"msg": "refused"}, "does not respond: refused"),
     ],
 )
-def test_a_node_comes_back_only_as_what_it_should_be(answer: dict[str, Any], words: str) -> None:
+def test_node_returns_to_service_only_in_the_expected_state(answer: dict[str, Any], words: str) -> None:
     told = health.not_as_wanted(answer, "3.4.3")
     assert words in told
     assert bool(words) == bool(told)
@@ -457,11 +453,11 @@ def test_a_node_comes_back_only_as_what_it_should_be(answer: dict[str, Any], wor
         ({"msg": "refused"}, False),
     ],
 )
-def test_a_node_serves_when_everybody_is_sent_to_it(answer: dict[str, Any], serves: bool) -> None:
+def test_node_is_in_service_when_all_balancers_route_to_it(answer: dict[str, Any], serves: bool) -> None:
     assert (health.not_serving(answer, "3.4.3") == "") is serves
 
 
-def test_a_note_that_is_not_there_is_none() -> None:
+def test_missing_marker_is_none() -> None:
     assert node_changes.read_note({"msg": "not found"}) == {}
     assert node_changes.read_note(slurped(json.dumps(NOTE))) == NOTE
 
@@ -505,7 +501,7 @@ def test_a_node_that_nobody_reaches_is_known_by_its_response_or_by_being_left_ov
     assert health.stranded({**HEALTHY, "nodes": nodes}, answer) == name
 
 
-def test_a_format_that_cannot_be_looked_at_is_none_that_is_known() -> None:
+def test_unreadable_format_is_unknown() -> None:
     assert ids(formats.of_format({"formats": {"a": 8}}, {"msg": "nobody answers"})) == [("cluster-unchecked", "error")]
 
 

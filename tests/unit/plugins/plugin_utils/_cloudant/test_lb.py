@@ -97,7 +97,7 @@ def checked(
         ("", ""),
     ],
 )
-def test_the_version_that_a_binary_says(text: str, version: str) -> None:
+def test_version_is_parsed_from_binary_output(text: str, version: str) -> None:
     assert detection.haproxy_release({"stdout": text}) == version
 
 
@@ -118,7 +118,7 @@ def test_the_configuration_is_all_that_the_server_reads(args: str, named: list[s
     assert detection.configuration({"service": {"pid": None}, "processes": []}, file) == [file]
 
 
-def test_a_node_is_what_runs_and_not_what_is_installed() -> None:
+def test_running_version_takes_precedence_over_installed() -> None:
     newer = look(package={"installed": True, "upstream": "2.6.13", "version": "2.6.13-1"})
     found = detection.detected(newer, {"service": {}}, {}, "2.6.12", {"rc": 1, "stderr": "a\n[ALERT] b\nc"})
     assert (found["version"], found["config_error"]) == ("2.6.12", "[ALERT] b")
@@ -164,7 +164,7 @@ def test_the_version_of_cloudant_local_is_the_one_that_was_installed() -> None:
     assert detection.cloudant_release({"msg": "no such file"}) == ""
 
 
-def test_the_others_of_a_cluster() -> None:
+def test_cluster_peers() -> None:
     url = {"cloudant_lb_stats_url": "http://x/"}
     hosts: dict[str, dict[str, Any]] = {
         "lb1": {**url, "fleet_cluster": "east"},
@@ -188,7 +188,7 @@ def test_the_addresses_of_a_url() -> None:
     assert peers.addresses_of("", resolve) == []
 
 
-def test_who_holds_an_address_is_not_judged_by_its_beginning() -> None:
+def test_address_holder_is_not_matched_by_prefix() -> None:
     assert peers.holds({"stdout": WITH}, VIRTUAL)
     assert not peers.holds({"stdout": WITHOUT}, VIRTUAL)
     assert not peers.holds({}, VIRTUAL)
@@ -220,7 +220,7 @@ def test_balancers_as_they_were_seen() -> None:
         (balancer(servers=[*SERVERS, "couchdbs/db3"]), ["couchdbs/db3 is new"]),
     ],
 )
-def test_what_is_lost_behind_a_balancer(now: dict[str, Any], expected: list[str]) -> None:
+def test_lost_backend_servers(now: dict[str, Any], expected: list[str]) -> None:
     assert peers.lost(records.mark(balancer(), False, PACKAGED), now) == expected
     assert records.compared(balancer(), now)["differences"] == expected
 
@@ -229,7 +229,7 @@ def test_a_server_that_was_down_before_may_stay_so() -> None:
     assert peers.lost(balancer(up=SERVERS[:1]), balancer(up=SERVERS[:1])) == []
 
 
-def test_statistics_that_cannot_be_read_prove_nothing() -> None:
+def test_unreadable_statistics_do_not_pass_verification() -> None:
     assert peers.lost(balancer(), balancer(error="no answer"))[0] == "no answer"
 
 
@@ -274,13 +274,11 @@ def test_findings(changes: dict[str, Any], expected: list[str]) -> None:
         ({"why": "not offered"}, WAY_BACK, [("package-repository", "error")]),
     ],
 )
-def test_packages_that_cannot_be_had(
-    offer: dict[str, Any], way_back: dict[str, Any], expected: list[tuple[str, str]]
-) -> None:
+def test_unavailable_packages(offer: dict[str, Any], way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
     assert [(one["id"], one["severity"]) for one in preflight.of_packages(node(), offer, way_back)] == expected
 
 
-def test_only_the_last_balancer_and_what_may_be_done_without_can_be_accepted() -> None:
+def test_only_last_balancer_and_nonessential_findings_can_be_accepted() -> None:
     seen = [balancer(up=SERVERS[:1]), balancer("lb2", error="down")]
     found = preflight.preflight(node(), "2.6.13", SETTINGS, seen, {"own": {}, "virtual": OK})
     assert {one["id"] for one in found if one["severity"] == "blocker"} == {
@@ -315,7 +313,7 @@ def test_an_interrupted_change_resumes_to_its_own_target_only() -> None:
     assert checked(resume=resume, target="2.8.0") == ["swap-unfinished"]
 
 
-def test_a_balancer_that_this_run_ends_the_change_of_does_not_keep_the_others_from_theirs() -> None:
+def test_resumed_balancer_does_not_block_the_others() -> None:
     hosts: dict[str, Any] = {
         "lb1": {"cloudant_lb_node": node()},
         "lb2": {"cloudant_lb_node": node(resume=CHANGE)},
@@ -342,7 +340,7 @@ def test_a_balancer_that_this_run_ends_the_change_of_does_not_keep_the_others_fr
         ([{"seconds": None}], "at its end it was down"),
     ],
 )
-def test_what_a_watch_saw(outages: list[Any], words: str) -> None:
+def test_availability_watch_results(outages: list[Any], words: str) -> None:
     seen = {"requests": 9, "slowest": 0.03, "away": 1.5, "outages": outages, "finished": True}
     assert words in records.watched(SWAP, seen)["notes"][-1]
     assert "ended early" in records.absence({**seen, "finished": False})

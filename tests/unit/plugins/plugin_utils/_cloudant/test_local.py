@@ -55,7 +55,7 @@ OUT = {"name": "db1.lan", "out": True, "up": False, "status": "NOLB", "check_cod
         ({"item": {"stats_url": URL}, "msg": "401"}, "enabled", "is unreachable: 401"),
     ],
 )
-def test_a_balancer_shows_the_state_or_what_else(seen: dict[str, Any], state: str, words: str) -> None:
+def test_balancer_shows_the_expected_or_another_state(seen: dict[str, Any], state: str, words: str) -> None:
     said = local.not_shown(seen, ["db1.lan", "10.0.0.1"], state)
     assert said.startswith(URL) and words in said if words else said == ""
 

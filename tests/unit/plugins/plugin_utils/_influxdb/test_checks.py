@@ -350,7 +350,7 @@ CANNOT_LOOK = [
 
 
 @pytest.mark.parametrize(("fact", "checks"), CANNOT_LOOK)
-def test_what_could_not_be_seen_never_passes_and_is_told_once(fact: str, checks: set[str]) -> None:
+def test_unknown_value_never_passes_and_is_reported_once(fact: str, checks: set[str]) -> None:
     [found] = check(node(**{fact: None}), "1.4.3")
     assert found["severity"] == "error"
     if fact != "config_findings":
@@ -358,12 +358,12 @@ def test_what_could_not_be_seen_never_passes_and_is_told_once(fact: str, checks:
         assert set(found["message"].partition("(")[2].partition(")")[0].split(", ")) == checks
 
 
-def test_the_cause_is_told_with_it() -> None:
+def test_the_cause_is_reported_with_it() -> None:
     [found] = check(node(shards=None, folders_error="/srv/data is not there"), "1.4.3")
     assert found["message"].endswith(": /srv/data is not there")
 
 
-def test_where_another_finding_is_the_cause_it_alone_is_told() -> None:
+def test_where_another_finding_is_the_cause_it_alone_is_reported() -> None:
     unread = {"config_error": "a table is missing", "settings": None, "shards": None, "owners": None}
     assert told(node(**unread, api=silent(None))) == [("config-unreadable", "error")]
     stopped = {"service__active": False, "processes": []}
@@ -437,7 +437,7 @@ def test_findings_of_the_configuration_are_passed_on_once() -> None:
     assert told(facts) == [("series-limits", "warning"), ("config-admin", "warning")]
 
 
-def test_an_unreadable_configuration_is_told_once() -> None:
+def test_an_unreadable_configuration_is_reported_once() -> None:
     assert told(node(config_error="no TOML", settings=None, config_findings=None)) == [("config-unreadable", "error")]
 
 
@@ -523,7 +523,7 @@ def test_a_finding_says_once_what_to_do_and_names_variables(facts: dict[str, Any
     assert "What to do" not in found["message"] + found["remedy"]
 
 
-def test_every_kind_of_backup_has_a_first_release() -> None:
+def test_every_kind_of_backup_has_a_first_version() -> None:
     assert set(BACKUP_KINDS) == {"metadata", "legacy", "portable", "none-acknowledged"}
 
 

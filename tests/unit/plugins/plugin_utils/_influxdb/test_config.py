@@ -143,7 +143,7 @@ def test_a_value_of_the_user_goes_below_its_sample() -> None:
         "[[udp]]\n",
     ],
 )
-def test_what_is_the_old_default_is_left_to_the_new_one(old: str) -> None:
+def test_old_default_yields_to_the_new_default(old: str) -> None:
     result = merged(old)
     assert result.text == PACKAGED
     assert result.carried == []
@@ -178,8 +178,8 @@ def test_the_data_stays_where_it_is(old: str, source: str, packaged: str, expect
     assert {"key": f"[{section}] {key}", "value": path} in result.carried
 
 
-def test_folders_that_the_old_program_would_choose_too_are_written_down() -> None:
-    """A release without them in its defaults chooses folders below the home of whoever asks it."""
+def test_directories_that_the_old_program_would_choose_too_are_recorded() -> None:
+    """A release without them in its defaults chooses directories below the home of whoever asks it."""
     printed = defaults("1.3.9").replace("/var/lib/influxdb/", "/root/.influxdb/")
     result = merge('[data]\ndir = "/root/.influxdb/data"\n', printed, PACKAGED, "1.3.9", "1.4.3")
     assert parsed(result.text)["data"]["dir"] == "/root/.influxdb/data"
@@ -265,7 +265,7 @@ DEAD = [
 
 
 @pytest.mark.parametrize(("old", "source", "target", "key", "release"), DEAD)
-def test_what_the_old_release_did_not_read_has_no_say(
+def test_settings_ignored_by_the_old_version_have_no_effect(
     old: str, source: str, target: str, key: str, release: str | None
 ) -> None:
     result = merged(old, source, target)
@@ -283,7 +283,7 @@ def test_what_the_old_release_did_not_read_has_no_say(
         ("1.3.9", "1.4.3", "[http]\nfrobnicate = 1\n", "[http] frobnicate (no version from 0.10 to 1.12 reads it"),
     ],
 )
-def test_an_unread_key_is_told_with_what_is_known_of_it(source: str, target: str, old: str, told: str) -> None:
+def test_an_unread_key_is_reported_with_what_is_known_of_it(source: str, target: str, old: str, told: str) -> None:
     (message,) = [one["message"] for one in merged(old, source, target).findings if one["id"] == "config-unknown"]
     assert told in message
 
@@ -314,7 +314,7 @@ def test_an_unread_key_is_told_with_what_is_known_of_it(source: str, target: str
         ),
     ],
 )
-def test_what_a_variable_said_under_a_former_name_is_carried(
+def test_renamed_variable_is_carried_over(
     old: str, source: str, variable: str, value: str, where: tuple[str, str], expected: Any
 ) -> None:
     section, key = where
@@ -334,7 +334,7 @@ def test_what_a_variable_said_under_a_former_name_is_carried(
         ("1.3.9", "1.4.3", "INFLUXDB_DB", None),
     ],
 )
-def test_a_variable_that_only_the_new_release_heeds_is_told(
+def test_a_variable_that_only_the_new_version_heeds_is_reported(
     source: str, target: str, variable: str, told: str | None
 ) -> None:
     assert ids(merged("", source, target, **{variable: "true"})).get("config-environment") == told
@@ -357,7 +357,7 @@ def test_coordinator_does_not_count_beside_cluster_before_1_0() -> None:
         ("[ifql]\nenabled = true\n", "1.4.3", "1.8.10", "[ifql] enabled", "1.7", False),
     ],
 )
-def test_what_is_no_longer_read_is_dropped_and_told(
+def test_obsolete_settings_are_dropped_and_reported(
     old: str, source: str, target: str, key: str, release: str, default: bool
 ) -> None:
     result = merged(old, source, target)
@@ -381,15 +381,13 @@ def test_what_is_no_longer_read_is_dropped_and_told(
         ("[subscriber]\ntotal-buffer-bytes = 7\n", "1.11.8", "1.12.4", ("subscriber", "total-buffer-bytes", 7)),
     ],
 )
-def test_what_the_target_still_reads_is_carried(
-    old: str, source: str, target: str, where: tuple[str, str, Any]
-) -> None:
+def test_supported_settings_are_carried_over(old: str, source: str, target: str, where: tuple[str, str, Any]) -> None:
     section, key, value = where
     printed = defaults(source) if source in VERSIONS else defaults("1.8.10")
     assert parsed(merge(old, printed, PACKAGED, source, target).text)[section][key] == value
 
 
-def test_no_release_before_1_0_is_a_target() -> None:
+def test_no_version_before_1_0_is_a_target() -> None:
     with pytest.raises(FleetError, match=r"Cannot merge a configuration for 0\.13\.0"):
         merged("", "0.11.1", "0.13.0")
 
@@ -455,7 +453,7 @@ def test_a_plain_listener_becomes_an_array(name: str) -> None:
     assert result.renamed == [{"from": f"[{name}]", "to": f"[[{name}]]", "value": None}]
 
 
-def test_defaults_that_change_are_told() -> None:
+def test_defaults_that_change_are_reported() -> None:
     result = merged('[cluster]\nwrite-timeout = "5s"\n[data]\ncompact-full-write-cold-duration = "12h"\n')
     told = {one["key"]: (one["old"], one["new"], one["release"]) for one in result.unchanged_defaults_that_change}
     assert told == {
@@ -569,7 +567,7 @@ PAIRS = [(source, target) for source in VERSIONS for target in TARGETS if releas
 
 @pytest.mark.parametrize(("source", "target"), PAIRS)
 @pytest.mark.parametrize("sample", ["packaged", "printed"])
-def test_every_changed_value_is_carried_moved_or_told(source: str, target: str, sample: str) -> None:
+def test_every_changed_value_is_carried_moved_or_reported(source: str, target: str, sample: str) -> None:
     old = all_changed(defaults(source))
     packaged = PACKAGED if sample == "packaged" else defaults(target)
     result = merge(tomlkit.dumps(old), defaults(source), packaged, source, target)
@@ -680,7 +678,7 @@ UNHEEDED = {("", "bind-address"), ("http", "pprof-enabled"), ("http", "prom-read
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_the_table_knows_what_a_release_reads(version: str) -> None:
+def test_the_table_knows_what_a_version_reads(version: str) -> None:
     printed = printed_keys(version)
     sections = {section for section, _key in printed}
     known = {

@@ -99,7 +99,7 @@ def known(**changes: Any) -> dict[str, Any]:
         (b"", [], ANSWER["shards"], False),  # written to for the first time since the look
     ],
 )
-def test_the_usual_folders_are_looked_at_again_where_they_may_not_hold_all(
+def test_the_usual_directories_are_inspected_again_where_they_may_not_hold_all(
     config: bytes, shards: list[Any], named: list[Any], seen: bool
 ) -> None:
     node = influxdb_node.configured(LOOK, slurped(config), "/srv/influxdb.toml")
@@ -108,7 +108,7 @@ def test_the_usual_folders_are_looked_at_again_where_they_may_not_hold_all(
     assert influxdb_node.served_from(node, folders, {**ANSWER, "shards": named}) is seen
 
 
-def test_folders_that_could_not_be_read_are_looked_at_again() -> None:
+def test_directories_that_could_not_be_read_are_inspected_again() -> None:
     assert not influxdb_node.served_from(configured(), {}, ANSWER)
 
 
@@ -131,7 +131,7 @@ def test_the_configuration_is_the_one_that_the_process_reads() -> None:
         ({}, "The server does not respond correctly: no reason was given"),
     ],
 )
-def test_an_answer_counts_if_it_is_of_the_release_that_is_wanted(answer: dict[str, Any], why: str) -> None:
+def test_an_answer_counts_if_it_is_of_the_version_that_is_wanted(answer: dict[str, Any], why: str) -> None:
     assert influxdb_node.why_not(answer, "1.4.3") == why
 
 
@@ -163,7 +163,7 @@ def test_settings_come_from_the_configuration() -> None:
         ({}, "no reason was given"),
     ],
 )
-def test_a_configuration_that_cannot_be_used_is_told(config: dict[str, Any], message: str) -> None:
+def test_a_configuration_that_cannot_be_used_is_reported(config: dict[str, Any], message: str) -> None:
     node = influxdb_node.configured(LOOK, config, "/srv/influxdb.toml")
     assert node["settings"] is None
     assert message in node["config_error"]
@@ -186,12 +186,12 @@ def test_only_a_change_that_did_not_end_well_is_taken_up(swap: dict[str, Any] | 
     assert node["version"] == ("1.3.9" if resumed else "1.4.3")
 
 
-def test_what_the_server_says_counts_more_than_the_package() -> None:
+def test_server_response_takes_precedence_over_the_package() -> None:
     node = influxdb_node.asked(configured(), {**ANSWER, "version": "1.3.8"}, SHARDS, "", WISHES)
     assert (node["version"], node["api"]["reached"]) == ("1.3.8", True)
 
 
-def test_a_server_without_a_package_is_told_as_that() -> None:
+def test_a_server_without_a_package_is_reported_as_that() -> None:
     """And not as one with a configuration of a version that is none."""
     bare = {"manager": "dpkg", "installed": False, "version": None, "upstream": None}
     silent = influxdb_node.asked(
@@ -235,9 +235,7 @@ def test_a_sound_node_has_no_findings() -> None:
         ),
     ],
 )
-def test_what_speaks_against_the_upgrade_is_found(
-    merged: dict[str, Any], way_back: dict[str, Any], expected: str
-) -> None:
+def test_upgrade_blockers_are_found(merged: dict[str, Any], way_back: dict[str, Any], expected: str) -> None:
     assert [one["id"] for one in influxdb_preflight.preflight(known(), "1.4.3", {}, merged, way_back)] == [expected]
 
 
@@ -248,7 +246,7 @@ def test_a_package_that_the_node_fetches_itself_is_merged_later() -> None:
     assert found == []
 
 
-def test_a_node_at_the_target_is_only_asked_whether_it_is_well() -> None:
+def test_node_at_the_target_gets_only_health_checks() -> None:
     node = influxdb_node.asked(configured(), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
     assert influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, {"skipped": True}) == []
     lost = influxdb_node.asked(configured(package={**LOOK["package"], "upstream": "1.4.3"}), None, SHARDS, "", WISHES)
@@ -279,7 +277,7 @@ def found_on(node: dict[str, Any]) -> list[str]:
     return [one["id"] for one in influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, given)]
 
 
-def test_a_newer_release_over_raft_db_is_planned_from_the_old_one_whose_package_is_given() -> None:
+def test_a_newer_version_over_raft_db_is_planned_from_the_old_one_whose_package_is_given() -> None:
     node = trapped()
     assert (node["version"], node["trap"]) == ("0.11.1", {"installed": "1.4.3", "swap": "revive-0.11.1"})
     assert found_on(node) == ["metastore-trap", "series-limits"]
@@ -301,7 +299,7 @@ def test_without_the_right_package_the_trap_is_an_error(changes: dict[str, Any])
         (None, False),
     ],
 )
-def test_an_old_release_that_was_being_brought_up_is_brought_up(swap: dict[str, Any] | None, expected: bool) -> None:
+def test_an_old_version_that_was_being_brought_up_is_brought_up(swap: dict[str, Any] | None, expected: bool) -> None:
     look = configured(package={**LOOK["package"], "upstream": "0.11.1"}, state=state(swap=swap))
     node = influxdb_node.asked(look, None, OF_RAFT, "0.11.1", WISHES)
     assert bool(node["trap"]) is expected
@@ -311,7 +309,7 @@ def test_a_server_that_answers_is_in_no_trap() -> None:
     assert influxdb_node.asked(configured(), ANSWER, OF_RAFT, "0.11.1", WISHES)["trap"] == {}
 
 
-def test_what_stops_an_upgrade_is_said_with_what_to_do() -> None:
+def test_blockers_come_with_a_remedy() -> None:
     findings = [
         {"id": id_, "severity": severity, "message": "m", "remedy": "r"}
         for id_, severity in (("a", "error"), ("b", "blocker"), ("c", "blocker"), ("d", "warning"))
@@ -335,7 +333,7 @@ def test_the_disk_that_is_needed(kind: str, backup: int) -> None:
     assert influxdb_summaries.disk_needed(node, {"size": 100, "installed_size": 400}) == 1000 + backup
 
 
-def test_a_release_that_no_repository_offers_is_found() -> None:
+def test_a_version_that_no_repository_offers_is_found() -> None:
     offer = {
         "reason": "package-repository",
         "why": "The package cannot be had",
@@ -367,7 +365,7 @@ def test_the_planner_gets_what_it_compares() -> None:
 
 
 @pytest.mark.parametrize(("answer", "unproved"), [(None, []), (ANSWER, [{"id": "influxdb-1.3.8-1.3.9", "since": 1.0}])])
-def test_a_node_that_is_silent_or_not_proved_has_to_be_verified(answer: Any, unproved: list[Any]) -> None:
+def test_unresponsive_or_unverified_node_needs_verification(answer: Any, unproved: list[Any]) -> None:
     node = influxdb_node.asked(configured(state=state(unproved=unproved)), answer, SHARDS, "", WISHES)
     assert not influxdb_summaries.summary(node, {}, "", 0)["verified"]
 
@@ -409,7 +407,7 @@ def test_the_node_itself_is_asked_whether_it_is_ready() -> None:
         (["influxdb-1.3.9-1.4.3~20261121T000000Z-1", "influxdb-1.2.4-1.3.9"], None),
     ],
 )
-def test_the_last_change_is_the_one_that_brought_the_release(backups: list[str], last: str | None) -> None:
+def test_the_last_change_is_the_one_that_brought_the_version(backups: list[str], last: str | None) -> None:
     node = influxdb_node.asked(
         configured(state=state(backups=backups)), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES
     )
@@ -420,7 +418,7 @@ UP = {"steps": [{"name": "stop"}], "notes": ["one"], "downtime": 0.5, "error": "
 BACK = {"steps": [{"name": "start"}], "notes": ["two"], "downtime": 0.25, "error": "", "outcome": "restored"}
 
 
-def test_an_upgrade_and_its_way_back_are_told_as_one() -> None:
+def test_an_upgrade_and_its_rollback_are_reported_as_one() -> None:
     both = node_changes.swaps(UP, BACK)
     assert both["notes"] == ["one", "two"]
     assert ([step["name"] for step in both["steps"]], both["downtime"], both["outcome"]) == (
@@ -442,7 +440,7 @@ def test_which_releases_have_a_raft_db(version: str, expected: bool) -> None:
     assert influxdb_node.has_raft(version) is expected
 
 
-def test_the_swap_gets_the_proved_backup_and_the_user_of_the_service() -> None:
+def test_the_swap_gets_the_verified_backup_and_the_user_of_the_service() -> None:
     note = {"attempt": "attempt-2", "file": "meta.00", "sha256": "ab", "raft_sha256": "cd", "taken_at": 1}
     facts = influxdb_arguments.metastore(known(), note, "/b/metastore", "/usr/bin/influxd")
     assert facts["backup"] == "/b/metastore/attempt-2/meta.00"
@@ -468,7 +466,7 @@ def metadata(*names: str, shards: tuple[int, ...] = (1,)) -> dict[str, Any]:
         (metadata("a", *"bcd"), "and 4 more"),
     ],
 )
-def test_what_the_way_back_would_lose_has_to_be_accepted(now: dict[str, Any], lost: str | None) -> None:
+def test_rollback_data_loss_must_be_accepted(now: dict[str, Any], lost: str | None) -> None:
     found = influxdb_rollback.lost_on_the_way_back(metadata("a"), now, "0.11.1")
     assert [(one["id"], one["severity"], lost in one["message"]) for one in found if lost] == (
         [("metadata-since", "blocker", True)] if lost else []
@@ -477,7 +475,7 @@ def test_what_the_way_back_would_lose_has_to_be_accepted(now: dict[str, Any], lo
 
 
 @pytest.mark.parametrize(("seconds", "told"), [(0.244, "0.24 s"), (0.0, "0.00 s"), (None, "an unknown time")])
-def test_a_downtime_that_nobody_measured_is_called_so(seconds: float | None, told: str) -> None:
+def test_unmeasured_downtime_is_labelled(seconds: float | None, told: str) -> None:
     assert node_changes.downtime({"downtime": seconds}) == told
 
 
@@ -541,9 +539,7 @@ def test_the_change_of_the_configuration_is_a_unified_diff() -> None:
         ("1.11.8", "1.12.2", []),
     ],
 )
-def test_what_the_old_release_would_misread_is_moved_away_on_the_way_back(
-    old: str, new: str, expected: list[str]
-) -> None:
+def test_rollback_moves_aside_files_the_old_version_would_misread(old: str, new: str, expected: list[str]) -> None:
     node = {"settings": {"data_dir": "/srv/data", "wal_dir": "/srv/wal"}}
     found = influxdb_arguments.left_by_new(node, old, new)
     assert [f"{one['folder']} {one['pattern']}" for one in found] == expected
@@ -562,7 +558,7 @@ LOSS = {"id": "influxdb-1.3.9-1.8.10", "since": 1766000000.0}
         ("1.8.10", "rollback", False),  # what is to be undone is compared when it is undone
     ],
 )
-def test_a_change_that_was_never_proved_is_looked_at_again(runs: str, direction: str, expected: bool) -> None:
+def test_unverified_change_is_checked_again(runs: str, direction: str, expected: bool) -> None:
     node = influxdb_node.asked(
         configured(state=state(unproved=[LOSS])), {**ANSWER, "version": runs}, SHARDS, "", WISHES
     )

@@ -143,7 +143,7 @@ def test_addresses_are_read_as_influxd_reads_them(bind: str, near: str | None) -
         ("db-1:1", "127.0.0.1:1", False),
     ],
 )
-def test_who_reaches_an_address(one: str, other: str, within: bool) -> None:
+def test_address_reachability(one: str, other: str, within: bool) -> None:
     assert Address.of(one, "it").within(Address.of(other, "it")) is within
 
 

@@ -133,7 +133,7 @@ def test_the_packaged_configuration(version: str, changes: dict[str, Any]) -> No
     assert settings(packaged(version), "/c") == {**PACKAGED, **changes}
 
 
-def test_what_an_empty_file_leaves_to_the_server() -> None:
+def test_defaults_for_an_empty_file() -> None:
     assert settings("", "/c") == {
         "path": "/c",
         "api": {"port": None, "ssl_port": None, "ssl_cert": None, "bind_address": ""},
@@ -198,7 +198,7 @@ def test_what_a_setting_means(text: str, path: str, expected: Any) -> None:
         ('password = "geheim', "/c is not valid TOML at line 1"),
     ],
 )
-def test_what_the_server_would_not_start_with(text: str, found: str) -> None:
+def test_settings_that_prevent_startup(text: str, found: str) -> None:
     with pytest.raises(FleetError) as caught:
         settings(text, "/c")
     assert found in str(caught.value) and "geheim" not in str(caught.value)
@@ -228,7 +228,7 @@ def changed(**changes: Any) -> list[tuple[str, str]]:
         ({"sharding": {**DEFAULT_SHARDING, "split_random": ["/^h/"]}}, [("split-random", "warning")]),
     ],
 )
-def test_what_a_migration_cannot_do_with(changes: dict[str, Any], expected: list[tuple[str, str]]) -> None:
+def test_settings_that_block_a_migration(changes: dict[str, Any], expected: list[tuple[str, str]]) -> None:
     assert changed(**changes) == expected
 
 

@@ -168,12 +168,12 @@ def test_a_node_is_what_its_package_its_file_and_its_server_say() -> None:
     assert node["server"] == ANSWER
 
 
-def test_the_server_knows_better_than_the_package_which_release_runs() -> None:
+def test_the_server_knows_better_than_the_package_which_version_runs() -> None:
     node = known({**ANSWER, "version": "0.7.2"})
     assert (node["installed"], node["version"]) == ("0.7.3", "0.7.2")
 
 
-def test_what_only_the_packager_adds_is_no_part_of_the_release() -> None:
+def test_packager_suffix_is_not_part_of_the_version() -> None:
     assert looked_at(package={**LOOK["package"], "upstream": "0.7.3-1"})["version"] == "0.7.3"
     assert looked_at(package={"manager": "none"})["version"] == ""
 
@@ -188,7 +188,7 @@ def test_what_only_the_packager_adds_is_no_part_of_the_release() -> None:
         ({}, "no reason was given"),
     ],
 )
-def test_a_configuration_that_cannot_be_used_is_told_and_nothing_else(config: dict[str, Any], message: str) -> None:
+def test_a_configuration_that_cannot_be_used_is_reported_and_nothing_else(config: dict[str, Any], message: str) -> None:
     node = influxdb_legacy.looked_at(LOOK, config, PATH, {}, ["db1"])
     assert node["settings"] is None and message in node["config_error"]
     assert ids(preflight(node)) == [("config-unusable", "error")]
@@ -221,13 +221,13 @@ def test_a_note_or_a_swap_that_did_not_end_is_taken_up(
 
 
 @pytest.mark.parametrize("running", ["0.7.3", "0.8.3"])
-def test_a_change_under_way_goes_on_from_the_former_release_whatever_runs(running: str) -> None:
+def test_a_change_under_way_goes_on_from_the_former_version_whatever_runs(running: str) -> None:
     node = known({**ANSWER, "version": running}, note=NOTE, package={**LOOK["package"], "upstream": running})
     assert (node["installed"], node["version"], node["server"]["version"]) == (running, "0.7.3", running)
 
 
 @pytest.mark.parametrize("answer", [{}, REFUSED, {"version": "0.8.3", "msg": "The folder cannot be read."}])
-def test_half_an_answer_is_none(answer: dict[str, Any]) -> None:
+def test_partial_response_is_discarded(answer: dict[str, Any]) -> None:
     node = known(answer)
     assert (node["server"], node["version"]) == (None, "0.7.3")
     assert node["api"] == {"reason": answer.get("reason"), "message": answer.get("msg")}
@@ -306,11 +306,11 @@ RAFT, WAL, OLD, NEW = f"{DATA}/raft", f"{DATA}/wal", f"{DATA}/db/shard_db", f"{D
         ("influxdb_legacy_later", "none-acknowledged", [RAFT, WAL]),
     ],
 )
-def test_what_the_way_back_needs_is_copied(path_id: str, kind: str, expected: list[str]) -> None:
+def test_what_the_rollback_needs_is_copied(path_id: str, kind: str, expected: list[str]) -> None:
     assert influxdb_legacy.kept_paths(looked_at(), path_id, kind) == expected
 
 
-def test_a_folder_without_a_name_is_not_copied() -> None:
+def test_a_directory_without_a_name_is_not_copied() -> None:
     node = looked_at(CONFIG.replace(f'dir = "{WAL}"', ""))
     assert influxdb_legacy.kept_paths(node, "influxdb_legacy_later", "copy") == [RAFT, NEW]
 
@@ -347,7 +347,7 @@ def test_the_disk_that_the_copies_need(node: dict[str, Any], kind: str, needed: 
     assert influxdb_legacy.summary(node, {}, "db1", 0, kind)["disk_needed"] == needed
 
 
-def test_without_a_package_the_machine_tells_the_architecture() -> None:
+def test_architecture_comes_from_the_host_without_a_package() -> None:
     found = influxdb_legacy.summary(looked_at(package={}), {}, "db1", 0, "copy")
     assert (found["arch"], found["package_manager"], found["package"], found["version"]) == ("amd64", "", None, "")
 
@@ -376,7 +376,7 @@ def test_without_a_package_the_machine_tells_the_architecture() -> None:
         ("0.8.3", ["influxdb_legacy-0.7.3-0.8.3~20261121T000000Z-1", "influxdb-0.7.3-0.8.3"], None),
     ],
 )
-def test_the_last_change_is_the_one_that_brought_the_release(
+def test_the_last_change_is_the_one_that_brought_the_version(
     installed: str, backups: list[str], last: tuple[str, str, str] | None
 ) -> None:
     node = looked_at(state=state(backups=backups), package={**LOOK["package"], "upstream": installed})
@@ -413,7 +413,7 @@ SWAPPED: dict[str, Any] = {"id": NOTE["id"], "finished": True, "outcome": "swapp
         ({**SWAPPED, "id": "influxdb_legacy-0.7.2-0.8.3"}, "0.8.3", True),
     ],
 )
-def test_the_release_is_changed_unless_this_very_swap_did(
+def test_the_version_is_changed_unless_this_very_swap_did(
     swap: dict[str, Any] | None, installed: str, due: bool
 ) -> None:
     node = looked_at(state=state(swap=swap), package={**LOOK["package"], "upstream": installed})
@@ -472,7 +472,7 @@ def test_numbers_may_be_text() -> None:
     assert preflight(known(), forks="5", now="1416441600") == []
 
 
-def test_a_node_of_0_8_with_a_proved_migration_has_none_either() -> None:
+def test_a_node_of_0_8_with_a_verified_migration_has_none_either() -> None:
     proof = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
     assert preflight(later(), "0.8.8", proofs=[proof]) == []
     assert preflight(later({**MIGRATED, "old_shards": []}), "0.8.8") == []
@@ -494,7 +494,7 @@ def test_the_service_has_to_run_unless_its_change_began(
     assert ids(found) == expected and all("influxdb" in one["message"] for one in found)
 
 
-def test_a_stopped_server_is_told_beside_its_silence() -> None:
+def test_stopped_server_is_reported_as_well_as_unreachable() -> None:
     node = known({"reason": "unreachable", "msg": "no"}, service={**LOOK["service"], "active": False})
     assert ids(preflight(node)) == [("service-not-running", "error"), ("api-unreachable", "error")]
 
@@ -563,7 +563,7 @@ def test_all_nodes_of_a_cluster_have_to_be_started_at_once(forks: Any, expected:
     assert all("--forks 3" in one["remedy"] for one in found)
 
 
-def test_a_way_back_that_cannot_be_had_has_to_be_accepted() -> None:
+def test_unavailable_rollback_must_be_accepted() -> None:
     refusal = {"msg": "No source has it. Expected: one."}
     assert ids(preflight(known(), way_back=refusal)) == [("rollback-none", "blocker")]
     assert ids(preflight(later({**MIGRATED, "old_shards": []}), "0.8.8", way_back=refusal)) == [
@@ -571,14 +571,14 @@ def test_a_way_back_that_cannot_be_had_has_to_be_accepted() -> None:
     ]
 
 
-def test_what_the_file_says_against_a_migration_is_told_before_it_only() -> None:
+def test_configuration_blockers_are_reported_only_before_the_migration() -> None:
     quiet_log = CONFIG.replace('"info"', '"error"')
     assert ids(preflight(known(config=quiet_log))) == [("log-level", "error")]
     assert preflight(later({**MIGRATED, "old_shards": []}, config=quiet_log), "0.8.8") == []
 
 
 @pytest.mark.parametrize("setting", ["/raft", "/db"])
-def test_folders_where_nobody_looks_are_an_error_on_both_paths(setting: str) -> None:
+def test_directories_where_nobody_looks_are_an_error_on_both_paths(setting: str) -> None:
     config = CONFIG.replace(DATA + setting, "/mnt/else" + setting)
     empty = {**STORAGE, "old_shards": []}
     assert ids(preflight(known({**ANSWER, "storage": empty}, config=config))) == [("layout", "error")]
@@ -613,14 +613,14 @@ LONG = "/dev/mapper/vg--of--the--machine--with--a--long--name-lv--of--the--data"
         line("12288", folder="/srv/my data", capacity="-"),
     ],
 )
-def test_migrated_shards_need_the_room_of_the_old_ones_and_a_fifth_more(room: str) -> None:
+def test_migration_needs_the_old_shard_size_plus_a_fifth(room: str) -> None:
     assert preflight(known(LARGE), room=df(room)) == []
     [found] = preflight(known(LARGE), room=df(room.replace("12288", "12287")))
     assert ids([found]) == [("disk-data", "error")]
     assert "about 12,582,912 bytes, and 12,581,888 are free in /srv/influxdb/data/db" in found["message"]
 
 
-def test_what_cannot_be_renamed_is_told_before_anything_is_stopped() -> None:
+def test_what_cannot_be_renamed_is_reported_before_anything_is_stopped() -> None:
     room = df(line("12288"))
     room["stdout_lines"].append("/dev/sdb1 100 1 99 1% /srv/influxdb/data/raft")
     [found] = preflight(known(), room=room)
@@ -628,7 +628,7 @@ def test_what_cannot_be_renamed_is_told_before_anything_is_stopped() -> None:
     assert found["message"].startswith("/srv/influxdb/data/raft: 1 file system")
 
 
-def test_what_is_marked_would_be_passed_over() -> None:
+def test_marked_shards_would_be_skipped() -> None:
     shard = {"id": "00001", "path": "/srv/influxdb/data/db/shard_db/00001", "bytes": 1, "marked": True}
     [found] = preflight(known(stored(old_shards=[shard])))
     assert ids([found]) == [("markers-left", "error")]
@@ -645,7 +645,7 @@ def test_what_is_marked_would_be_passed_over() -> None:
         df(line("-12")),
     ],
 )
-def test_room_that_nobody_can_tell_is_none(room: dict[str, Any]) -> None:
+def test_unknown_free_space_is_an_error(room: dict[str, Any]) -> None:
     [found] = preflight(known(), room=room)
     assert ids([found]) == [("disk-data", "error")] and "is unknown" in found["message"]
     assert "df -Pk /srv/influxdb/data/db" in found["remedy"]
@@ -692,7 +692,7 @@ def test_a_server_without_shards_is_judged_too() -> None:
     assert preflight(known({**ANSWER, "shards": []}), given=given) == []
 
 
-def test_everything_is_told_at_once() -> None:
+def test_everything_is_reported_at_once() -> None:
     answer = {**stored(raft=False, new_shards=[new_shard(1)]), "metadata": {**METADATA, "servers": 3}}
     found = preflight(known(answer), way_back={}, room={}, pause="x", given={"x": []})
     assert [one["id"] for one in found] == [
@@ -712,7 +712,7 @@ HALF = {**MIGRATED, "old_shards": [old_shard(number, marked=number == 1) for num
 LEFT = "The server has 5 unmigrated shards of 0.7 (00002, 00003, 00004 and 2 more)"
 
 
-def test_no_release_from_0_8_4_on_can_migrate_what_is_left() -> None:
+def test_no_version_from_0_8_4_on_can_migrate_what_is_left() -> None:
     proof = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
     [found] = preflight(later(HALF), "0.8.8", proofs=[proof])
     assert ids([found]) == [("not-migrated", "error")] and found["message"].startswith(LEFT)
@@ -759,7 +759,7 @@ def lost(change: dict[str, Any] | None = None, **changes: Any) -> list[dict[str,
     return legacy_rollback.lost_on_the_way_back(later(), change or NOTE, seen)
 
 
-def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
+def test_lossless_rollback_needs_no_consent() -> None:
     assert lost() == [] and lost(LATER) == []
 
 
@@ -772,13 +772,13 @@ def test_a_way_back_that_loses_nothing_needs_no_question() -> None:
         ({"skipped": True}, "could not be counted"),
     ],
 )
-def test_points_that_the_way_back_loses_have_to_be_accepted(since: dict[str, Any], told: str) -> None:
+def test_points_that_the_rollback_loses_have_to_be_accepted(since: dict[str, Any], told: str) -> None:
     [found] = lost(since=since)
     assert ids([found]) == [("writes-since", "blocker")] and told in found["message"]
 
 
 @pytest.mark.parametrize("changes", [{"first": False}, {"copied": {}}, {"closed": True}])
-def test_points_are_told_once_and_only_where_clients_were_let_in(changes: dict[str, Any]) -> None:
+def test_points_are_reported_once_and_only_where_clients_were_let_in(changes: dict[str, Any]) -> None:
     assert lost(since=counted(5), **changes) == []
 
 

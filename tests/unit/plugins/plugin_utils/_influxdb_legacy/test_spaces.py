@@ -162,7 +162,7 @@ def test_copies(wanted: int, before: int, servers: int, expected: list[tuple[str
     assert told({"m": spaces}, sharded(replication_factor=before), servers) == expected
 
 
-def test_copies_are_told_with_what_else_is_wrong() -> None:
+def test_copies_are_reported_with_what_else_is_wrong() -> None:
     assert told({"m": [{**CPU, "replicationFactor": 2}]}) == [DEFAULT, ("shard-space-replication", "error")]
 
 
@@ -180,7 +180,7 @@ def test_databases(given: dict[str, Any], databases: tuple[str, ...], expected: 
     assert told(given, databases=databases) == expected
 
 
-def test_what_is_wrong_with_0_7s_own_is_told_once_for_all_databases() -> None:
+def test_what_is_wrong_with_0_7s_own_is_reported_once_for_all_databases() -> None:
     settings = sharded(replication_factor=2, short_term={"duration": "7", "split": 1})
     found = check_spaces(["m", "n"], {}, settings, 2, None, NOW)
     assert [one["id"] for one in found] == ["shard-space-value"]
@@ -263,5 +263,5 @@ WISH = wished(["m"], {"m": [CPU, REST]}, PLAIN)
         ),
     ],
 )
-def test_what_came_of_the_wish(spaces: list[dict[str, Any]], expected: list[str]) -> None:
+def test_outcome_of_the_requested_spaces(spaces: list[dict[str, Any]], expected: list[str]) -> None:
     assert not_as_wished(WISH, spaces) == expected

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is told of a package that cannot be installed."""
+"""Findings for a package that cannot be installed."""
 
 from __future__ import annotations
 
@@ -130,7 +130,7 @@ def test_each_obstacle(found: dict[str, Any], id_: str, severity: str, message: 
     assert remedy in told["remedy"]
 
 
-def test_nothing_is_told_where_nothing_is_in_the_way() -> None:
+def test_no_findings_without_blockers() -> None:
     assert of_installation(FINE, OFFER) == []
     assert of_installation({**FINE, "status": ""}, OFFER) == []
 
@@ -141,7 +141,7 @@ def test_a_package_of_another_kind_is_told_before_all_else() -> None:
     assert "is a package for dpkg, but the node uses rpm" in told["message"]
 
 
-def test_what_could_not_be_asked_is_an_error_with_its_reason() -> None:
+def test_failed_query_is_an_error_with_its_reason() -> None:
     [told] = of_installation({"failed": True, "msg": "There is no room in /tmp."}, OFFER)
     assert (told["id"], told["severity"]) == ("package-unchecked", "error")
     assert told["message"].endswith("can be installed: There is no room in /tmp")

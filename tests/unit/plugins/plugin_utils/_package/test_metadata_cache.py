@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._packag
 
 @pytest.fixture
 def cache(tmp_path: Path) -> Path:
-    """A folder that knows the package."""
+    """A directory that knows the package."""
     reading.read_package(str(REAL), str(tmp_path / "cache"))
     return tmp_path / "cache"
 

@@ -39,7 +39,7 @@ def nothing(meta):
 
 
 class Program(object):
-    """Stands for influxd restore of 1.4.3. after: what else happens to the meta folder before it ends."""
+    """Stands for influxd restore of 1.4.3. after: what else happens to the meta directory before it ends."""
 
     def __init__(self, after=nothing, result=None):
         self.after = after
@@ -261,7 +261,7 @@ def test_a_copy_of_another_state_is_not_replaced(site):
 
 
 def process(site, args, environ=b""):
-    """A process in the stand-in of /proc."""
+    """A process in the simulator of /proc."""
     folder = os.path.join(os.path.dirname(os.path.dirname(site["backup"])), "proc", "77")
     os.mkdir(folder)
     write(os.path.join(folder, "cmdline"), b"\0".join(args) + b"\0")
@@ -387,7 +387,7 @@ def test_an_interrupted_restore_is_undone_first(site, check_mode):
 
 
 def test_an_interrupted_undo_resumes(site, tmp_path):
-    """Whatever of the folder is there by then."""
+    """Whatever of the directory is there by then."""
     before = picture(site["meta_dir"])
     with pytest.raises(Killed):
         run(site, Program(kill))

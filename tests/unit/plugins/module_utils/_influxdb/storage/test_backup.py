@@ -193,7 +193,7 @@ def test_influxd_timeout_is_reported(params):
 
 @pytest.fixture
 def damaged(params):
-    """A backup to be damaged; yields what to call and the folder."""
+    """A backup to be damaged; yields what to call and the directory."""
     shutil.copytree(PORTABLE, params["dest"])
 
     def verify(**changes):

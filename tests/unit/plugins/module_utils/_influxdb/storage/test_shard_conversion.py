@@ -196,7 +196,7 @@ def test_a_new_index_is_no_write(server):
 
 
 def leave(server, place, file_is_gone):
-    """What somebody's influx_tsm left when it was killed."""
+    """Create the leftovers of a manual influx_tsm run that was killed."""
     shutil.copytree(os.path.join(server.tsm.made, place), server.path("data", place + ".tsm"))
     if file_is_gone:
         os.unlink(server.path("data", place))
@@ -253,7 +253,7 @@ def test_a_file_that_changes_while_it_is_copied_is_not_rehearsed_with(server):
 
 
 def works_on(server):
-    """Start a process that looks like an influx_tsm at work on the data folder."""
+    """Start a process that looks like an influx_tsm at work on the data directory."""
     with open(server.program, "w") as target:
         target.write("#!/bin/sh\nread line\n")
     found = subprocess.Popen([server.program, "-nobackup", server.path("data")], stdin=subprocess.PIPE)

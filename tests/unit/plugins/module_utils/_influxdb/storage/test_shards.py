@@ -35,7 +35,7 @@ def survey(root, **changes):
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    """The folder of a real 0.10.3 with shards of all formats."""
+    """The directory of a real 0.10.3 with shards of all formats."""
     root = tmp_path_factory.mktemp("old")
     with tarfile.open(os.path.join(FIXTURES, "influxdb", "datadir-0.10.3.tar.gz")) as archive:
         archive.extractall(str(root))
@@ -52,7 +52,7 @@ def make(root, path, content=b""):
 
 @pytest.fixture
 def new(tmp_path):
-    """A folder as a later release leaves it."""
+    """A directory as a later release leaves it."""
     make(tmp_path, "data/metrics/keep/1/000000001-000000001.tsm", b"x" * 10)
     make(tmp_path, "data/metrics/keep/1/fields.idx", b"x" * 5)
     make(tmp_path, "data/metrics/keep/2/fields.idx", b"x")
@@ -257,7 +257,7 @@ def test_files_that_go_away_meanwhile_are_skipped(new, monkeypatch):
 
 
 def test_an_unreadable_path_is_a_failure(new):
-    """A folder in place of a file: root may read everything else."""
+    """A directory in place of a file: root may read everything else."""
     with pytest.raises(FleetError) as caught:
         influxdb_shards.file_format(str(new / "data"))
     assert "cannot be read" in str(caught.value)
@@ -304,7 +304,7 @@ class TestElsewhere(object):
             shutil.rmtree(str(new / "wal"))
             assert self.seen(new) == ["wal/metrics/keep/1"]
 
-    def test_names_that_are_not_ascii(self, tmp_path):
+    def test_open_files_with_non_ascii_names(self, tmp_path):
         make(tmp_path, u"data/d\xe9/keep/1/000000001-000000001.tsm", b"x")
         path = os_path(u"{0}/data/d\xe9/keep/1/000000001-000000001.tsm".format(tmp_path))
         with io.open(path, "rb") as stream:
