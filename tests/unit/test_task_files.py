@@ -35,7 +35,7 @@ def test_every_filter_function_that_is_called_exists():
     }
     listed = {
         (file.stem, function)
-        for file in ROOT.glob("plugins/filter/*.py")
+        for file in ROOT.glob("plugins/filter/[!_]*.py")
         for names in import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}").FUNCTIONS.values()
         for function in names
     }

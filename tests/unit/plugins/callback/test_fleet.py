@@ -30,7 +30,7 @@ PLAYBOOK = """
 SENTENCE = "The plan was refused, so nothing was changed: fleet_package is not set for influx1."
 
 
-def run(folder: Path, playbook: str, *options: str, terminal: bool = False) -> str:
+def run(folder: Path, playbook: str, *options: str, terminal: bool = False, codes=(2,)) -> str:
     """Run a playbook that is refused for want of a package, and return what it prints."""
     (folder / "hosts.yml").write_text(INVENTORY, encoding="utf-8")
     (folder / "run.yml").write_text(playbook, encoding="utf-8")
@@ -53,7 +53,7 @@ def run(folder: Path, playbook: str, *options: str, terminal: bool = False) -> s
     }
     if not terminal:
         done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
-        assert done.returncode == 2, done.stderr
+        assert done.returncode in codes, done.stderr
         return done.stdout
     ours, theirs = pty.openpty()
     process = subprocess.Popen(command, cwd=folder, env=environment, stdout=theirs, stderr=subprocess.DEVNULL)
@@ -117,12 +117,13 @@ def test_empty_plays_within_a_run_are_not_shown(tmp_path: Path) -> None:
 """
     hosts = """{"fleet_hosts": "{{ 'nobody' if hostvars.influx1.started is defined else 'all' }}"}"""
     said = run(tmp_path, playbook, "-e", "fleet_path=auto fleet_direction=recover", "-e", hosts)
-    ours, users = said.split("An empty play of the user")
+    ours, users = said.split("PLAY [An empty play of the user]")
     assert "no hosts matched" not in ours and "no hosts matched" in users
 
 
 def test_results_of_all_nodes_are_not_attributed_to_the_first_host(tmp_path: Path) -> None:
     variables = '{"fleet_package": {"repository": "influxdb"}, "ansible_ssh_common_args": "-o ProxyCommand=false"}'
-    said = run(tmp_path, "- import_playbook: dbfleet.upgrade.rehearse", "-e", variables)
+    # Newer versions of ansible-core exit with 4 for the unreachable host.
+    said = run(tmp_path, "- import_playbook: dbfleet.upgrade.rehearse", "-e", variables, codes=(2, 4))
     assert "localhost         influx1" not in said
     assert said.startswith("influx1")
