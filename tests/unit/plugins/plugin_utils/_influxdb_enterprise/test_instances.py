@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from types import MappingProxyType
 from typing import Any
 
 import pytest
@@ -21,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._influx
     seen,
 )
 
-BOTH = seen(look("meta"), look("data"))
+BOTH = MappingProxyType(seen(look("meta"), look("data")))
 CUSTOM_SERVICE = seen(look("meta"), look("data", processes=[{"service": False}]))
 META = {"ansible_host": "db", "fleet_instance": "meta", "fleet_state_dir": "/state/meta"}
 DATA = {"ansible_host": "db", "fleet_instance": "data", "fleet_state_dir": "/state/data"}
