@@ -9,9 +9,9 @@ from __future__ import annotations
 import hashlib
 import json
 import os
-import re
 import shutil
 import subprocess
+import zlib
 
 import yaml
 from conftest import TESTS, Run, installation, lab, packages
@@ -54,6 +54,18 @@ def route(node):
     return [node["version"], *(hop["version"] for hop in node["route"])]
 
 
+def replace_literal(beam, old, new):
+    """Replace text in the compressed literal table of an Erlang module."""
+    start = beam.index(b"LitT") + 8
+    size = int.from_bytes(beam[start - 4 : start], "big")
+    literals = zlib.decompress(beam[start + 4 : start + size])
+    assert old in literals
+    table = beam[start : start + 4] + zlib.compress(literals.replace(old, new))
+    chunk = len(table).to_bytes(4, "big") + table + bytes(-len(table) % 4)
+    body = beam[8 : start - 4] + chunk + beam[start + size + -size % 4 :]
+    return beam[:4] + len(body).to_bytes(4, "big") + body
+
+
 def restamp(source, target, old, new):
     """Repack a package with zstd under another version number of the same length."""
     tree = target.with_suffix(".tree")
@@ -61,8 +73,8 @@ def restamp(source, target, old, new):
     (tree / "DEBIAN" / "md5sums").unlink(missing_ok=True)
     for path in [tree / "DEBIAN" / "control", *tree.glob("usr/bin/*")]:
         path.write_bytes(path.read_bytes().replace(old.encode(), new.encode()))
-    for path in [*tree.glob("opt/couchdb/releases/*/couchdb.boot"), *tree.glob("opt/couchdb/lib/*/ebin/couch.app")]:
-        path.write_bytes(re.sub(f"(vsn.{{2,4}}){old}".encode(), rf"\g<1>{new}".encode(), path.read_bytes()))
+    for path in tree.glob("opt/couchdb/lib/*/ebin/couch_server.beam"):
+        path.write_bytes(replace_literal(path.read_bytes(), old.encode(), new.encode()))
     subprocess.run(["dpkg-deb", "--root-owner-group", "-Zzstd", "-z1", "-b", tree, target], check=True)
     shutil.rmtree(tree)
 
