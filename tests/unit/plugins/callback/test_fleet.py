@@ -15,7 +15,9 @@ from pathlib import Path
 
 import pytest
 
-COLLECTIONS = Path(__file__).resolve().parents[7]
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _screen
+
+COLLECTIONS = Path(_screen.__file__).parents[5]
 INVENTORY = "all: {hosts: {influx1: {ansible_host: 127.0.0.1, ansible_port: 1}}}"
 PLAYBOOK = """
 - hosts: localhost
