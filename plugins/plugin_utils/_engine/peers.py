@@ -14,13 +14,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import clusters
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
     Finding,
@@ -85,11 +84,6 @@ def _problem(lock: Facts, state: Facts) -> str:
 
 def peer_gate(findings: Sequence[Finding], accept: Any) -> Outcome:
     """Return the outcome of a node that its peers hold back, or {}."""
-    accepted = accepted_ids(accept)
-    blocking = [
-        one
-        for one in findings
-        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accepted)
-    ]
+    blocking = blocking_findings(findings, accept)
     why = " ".join(f"{one['message']} ({one['id']}). {one['remedy']}." for one in blocking)
     return {"status": "held", "phase": "gate", "reason": f"Not started: {why}"} if blocking else {}

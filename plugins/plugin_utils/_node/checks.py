@@ -24,14 +24,21 @@ def some(items: Iterable[Any]) -> str:
     return name_list([str(item) for item in items], 3)
 
 
-def speaking_against(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
-    """Return the findings that stop a change, as sentences."""
-    stopping = [
+def blocking_findings(findings: Sequence[Finding], accept: Any) -> list[Finding]:
+    """Return the errors, and the blockers that are not in fleet_accept."""
+    accepted = accepted_ids(accept)
+    return [
         one
         for one in findings
-        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accepted_ids(accept))
+        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accepted)
     ]
-    return [f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in stopping]
+
+
+def speaking_against(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
+    """Return the findings that stop a change, as sentences."""
+    return [
+        f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in blocking_findings(findings, accept)
+    ]
 
 
 def of_way_back(package: Facts) -> list[Finding]:
