@@ -183,7 +183,7 @@ def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:
     names: list[str] = []
 
     def start(*options: str, core: str = CORE, kind: type[Fleet] = Fleet, **variables: Any) -> Fleet:
-        name = f"{prefix}{len(names)}"
+        name = f"{prefix}{len(names)}-{common.WORK.name[:4]}"
         names.append(name)
         inventory = folder / f"{name}.yml"
         lab("up", name, "--keep-bytecode", "--inventory", str(inventory), *options)

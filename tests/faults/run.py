@@ -19,8 +19,9 @@ import venvs  # noqa: E402
 
 @contextmanager
 def exclusive_run() -> Iterator[None]:
-    """Wait for other runs to finish, because they use the same fleet names."""
-    with open(common.CACHE / "faults.lock", "w", encoding="ascii") as lock:
+    """Wait for other runs in this checkout to finish, because they use the same fleet names."""
+    common.WORK.mkdir(parents=True, exist_ok=True)
+    with open(common.WORK / "faults.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
