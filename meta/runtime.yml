@@ -80,6 +80,7 @@ action_groups:
     - node_note
     - node_package
     - node_package_info
+    - node_service
     - node_state_info
     - node_swap
   # What all modules need that ask a server from 0.10 on, or the data nodes of a cluster.

@@ -5,6 +5,26 @@ accept-unknown:
   severity: warning
   meaning: "`fleet_accept` lists an id that no finding of this run has."
   action: Check the spelling, or remove it.
+access-administrators:
+  severity: blocker
+  meaning: A user becomes an administrator through the change.
+  action: Revoke the privilege, or accept the finding.
+access-anonymous:
+  severity: blocker
+  meaning: A request without credentials is refused before the change and allowed after it.
+  action: Restrict it in the configuration, or accept the finding.
+access-network:
+  severity: blocker
+  meaning: The change opens a port, or binds one to more addresses.
+  action: Set the bind address in the configuration, or accept the finding.
+access-unencrypted:
+  severity: blocker
+  meaning: A port uses TLS before the change and not after it.
+  action: Enable TLS in the configuration, or accept the finding.
+cluster-busy:
+  severity: error
+  meaning: Another run has locked a member of the cluster that is outside this run.
+  action: Wait for that run. If it is dead, include the member in this run, or set `fleet_break_lock`.
 cluster-incomplete:
   severity: error
   meaning: The path changes all nodes of a cluster at once, and another member is refused.
@@ -29,6 +49,14 @@ file-fixed:
   severity: error
   meaning: A file to be replaced is a mount point or immutable, or a directory of the package is read-only.
   action: Run the command in the finding.
+jobs-stopped:
+  severity: blocker
+  meaning: A continuous query, subscription or replication job runs before the change and not after it.
+  action: Recreate it in a form that the version accepts, remove it, or accept the finding.
+logins-lost:
+  severity: blocker
+  meaning: The version that is to run cannot read the stored password hashes of some users.
+  action: Set these passwords again in a format that it reads, or accept the finding.
 machine-twice:
   severity: error
   meaning: Two inventory names refer to one machine, which would be changed twice at once.
@@ -45,6 +73,10 @@ package-arch:
   severity: error
   meaning: The package is for another architecture.
   action: Set `fleet_package` to a matching package.
+package-compression:
+  severity: error
+  meaning: The node's dpkg cannot decompress the package or the rollback package, typically because it predates zstd.
+  action: Update dpkg, or repack the file with gzip.
 package-conflicts:
   severity: error
   meaning: dpkg or rpm would refuse the package.
@@ -87,6 +119,10 @@ package-version:
   severity: error
   meaning: The package does not contain the target version.
   action: Correct `fleet_package` or `fleet_target_version`.
+peer-unhealthy:
+  severity: [blocker, warning]
+  meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
+  action: Repair that node first.
 restart-differs:
   severity: blocker
   meaning: A restart would change the service's user, configuration, environment or limits, or pick up a file that was modified since the start.
@@ -103,6 +139,10 @@ rollback-removed:
   severity: error
   meaning: The `cleanup` playbook removed the backup that the rollback needs.
   action: Restore the node from your own backup.
+service-changed:
+  severity: blocker
+  meaning: A setting or another property of the service changes, and neither a changed default nor an operator's edit explains it.
+  action: Correct the configuration, or accept the finding.
 swap-unfinished:
   severity: error
   meaning: An upgrade to another target version was interrupted.
@@ -115,18 +155,6 @@ version-path:
   severity: error
   meaning: No path leads from the installed version to the target.
   action: Choose the target that the message suggests.
-cluster-busy:
-  severity: error
-  meaning: Another run has locked a member of the cluster that is outside this run.
-  action: Wait for that run. If it is dead, include the member in this run, or set `fleet_break_lock`.
-peer-unhealthy:
-  severity: [blocker, warning]
-  meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
-  action: Repair that node first.
-package-compression:
-  severity: error
-  meaning: The node's dpkg cannot decompress the package or the rollback package, typically because it predates zstd.
-  action: Update dpkg, or repack the file with gzip.
 version-untested:
   severity: blocker
   meaning: The installed or target minor version is newer than any that the collection knows.

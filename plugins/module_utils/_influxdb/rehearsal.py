@@ -11,12 +11,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import os
 import pwd
 import re
 import shutil
 import subprocess
 import tempfile
+import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
@@ -26,13 +28,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 IS_UP = re.compile("Listening for signals")
 """Logged at level info by 0.9 and later once all services are open."""
 
+HTTP_ADDRESS = re.compile(r"Listening on HTTP.*?(127\.0\.0\.1:\d+)")
 DEPRECATED = "deprecated config"
 """Logged for a section that has its old name (influxdata/influxdb, cmd/influxd/run/config.go)."""
 
@@ -82,35 +85,31 @@ def isolating_environment(directory):
 def rehearse(params, show, clock, sleep):
     # type: (Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
     """Return the result of influxdb_rehearsal. show(service) returns the unit's properties."""
-    if not params["package"]:
-        return _rehearse(params["program"], params, show, clock, sleep)
-    unpacked = params["package"] + ".unpacked"  # /tmp may be mounted noexec
-    try:
-        staging.unpack(params["package"], unpacked, params["program"])
-        return _rehearse(unpacked + params["program"], params, show, clock, sleep)
-    finally:
-        shutil.rmtree(unpacked, ignore_errors=True)
-
-
-def _rehearse(program, params, show, clock, sleep):
-    # type: (str, Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-    owner = service_user(params["user"])
-    directory = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
-    try:
-        os.chown(directory, owner.pw_uid, owner.pw_gid)
-        config = readable_copy(params["staged_config"], directory, owner) if params["staged_config"] else params["config"]
+    with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"]) as sandbox:
+        config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
         unit = restart.environment(show(params["service"]).get("Environment", ""), params["environment_files"])
-        environ = dict(unit, PATH=PATH, HOME=directory, **isolating_environment(directory))
-        log = os.path.join(directory, "log")
         begun = clock()
-        problem = _startup_error(program, config, environ, log, owner, params["timeout"], clock, sleep)
+        problem = sandbox.start(config, unit, params["timeout"], clock, sleep)
         return {
             "changed": False,
             "starts": not problem,
             "problem": problem,
-            "deprecated": "".join([line.strip() for line in read_text(log).splitlines() if DEPRECATED in line][:1]),
+            "deprecated": "".join([line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]),
             "seconds": round(clock() - begun, 3),
         }
+
+
+@contextlib.contextmanager
+def unpacked(package, program):
+    # type: (Optional[str], str) -> Iterator[str]
+    """Yield the path of a package's binary, or without a package the installed one."""
+    if not package:
+        yield program
+        return
+    directory = package + ".unpacked"  # /tmp may be mounted noexec
+    try:
+        staging.unpack(package, directory, program)
+        yield directory + program
     finally:
         shutil.rmtree(directory, ignore_errors=True)
 
@@ -133,26 +132,60 @@ def readable_copy(source, directory, owner):
     return path
 
 
-def _startup_error(program, config, environ, log, owner, limit, clock, sleep):
-    # type: (str, str, Dict[str, str], str, Any, int, Callable[[], float], Callable[[float], Any]) -> str
-    """Start and stop the server. Return its startup error, or ""."""
-    # timeout stops an orphaned server. A relative path works even if the user cannot traverse the binary's parents.
-    argv = ["timeout", "-k", "10", str(limit + 10), "./" + os.path.basename(program), "-config", config]
-    with open(os.devnull, "rb") as nothing, open(log, "wb") as output:
-        process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-            argv, stdin=nothing, stdout=output, stderr=output, env=environ, cwd=os.path.dirname(program), preexec_fn=lambda: become(owner)
-        )
-    deadline = clock() + limit
-    try:
-        while not IS_UP.search(read_text(log)):
-            if process.poll() is not None:
-                lines = read_text(log).splitlines()
-                return error_line(lines) or "".join(lines[-1:]) or "exit code {0}".format(process.returncode)
+class Sandbox(object):
+    """Runs a binary as a user, in a temporary directory. Leaving the context stops the server and removes the directory."""
+
+    def __init__(self, program, user):
+        # type: (str, str) -> None
+        self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
+        self._program = program
+        self._owner = service_user(user)
+        self._directory = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
+        self._process = None  # type: Any
+        self.log = os.path.join(self._directory, "log")
+        os.chown(self._directory, self._owner.pw_uid, self._owner.pw_gid)
+
+    def __enter__(self):
+        # type: () -> Sandbox
+        return self
+
+    def __exit__(self, *_exception):
+        # type: (*Any) -> None
+        if self._process and self._process.poll() is None:
+            self._process.terminate()
+            self._process.wait()
+        shutil.rmtree(self._directory, ignore_errors=True)
+
+    def copy(self, config):
+        # type: (str) -> str
+        return readable_copy(config, self._directory, self._owner)
+
+    def switch(self):
+        # type: () -> None
+        """Prepare a child process to run the command, as an Account does."""
+        os.chdir(os.path.dirname(self._program))
+        become(self._owner)
+
+    def start(self, config, variables, limit, clock=time.time, sleep=time.sleep):
+        # type: (str, Dict[str, str], int, Callable[[], float], Callable[[float], Any]) -> str
+        """Start the server, and return its startup error or "". timeout stops an orphaned server."""
+        environ = dict(variables, PATH=PATH, HOME=self._directory, **isolating_environment(self._directory))
+        argv = ["timeout", "-k", "10", str(limit + 10), self.command, "-config", config]
+        with open(os.devnull, "rb") as nothing, open(self.log, "wb") as output:
+            self._process = subprocess.Popen(  # pylint: disable=ansible-bad-function
+                argv, stdin=nothing, stdout=output, stderr=output, env=environ, preexec_fn=self.switch
+            )
+        deadline = clock() + limit
+        while not IS_UP.search(read_text(self.log)):
+            if self._process.poll() is not None:
+                lines = read_text(self.log).splitlines()
+                return error_line(lines) or "".join(lines[-1:]) or "exit code {0}".format(self._process.returncode)
             if clock() >= deadline:
                 return "it was not up after {0} seconds".format(limit)
             sleep(PAUSE)
         return ""
-    finally:
-        if process.poll() is None:
-            process.terminate()
-        process.wait()
+
+    def address(self):
+        # type: () -> str
+        """Return the host and port of the started server's API."""
+        return "".join(HTTP_ADDRESS.findall(read_text(self.log))[:1])

@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-import re
 from collections import ChainMap
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import same
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import series_limits
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import Place
@@ -30,11 +30,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release
 
 ReportEntry = dict[str, Any]
-
-_DURATION_PART = re.compile(r"(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)")
-_NANOSECONDS = {"ns": 1, "us": 10**3, "µs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
-_SIZE = re.compile(r"(\d+)([kmg]?)", re.IGNORECASE)
-_BYTES = {"": 1, "k": 2**10, "m": 2**20, "g": 2**30}
 
 _BACKUP: Place = ("", "bind-address")
 _OLD_BACKUP: Place = ("meta", "bind-address")
@@ -60,30 +55,6 @@ class Merge:
     unchanged_defaults_that_change: list[ReportEntry]
     """{key, old, new, release, consequence}: unset settings whose default changes."""
     findings: list[Finding]
-
-
-def same(one: Any, other: Any) -> bool:
-    """Return whether two values are equivalent: "1m" is "1m0s", "25m" is 26214400, "30s" is 30000000000."""
-    if isinstance(one, bool) or isinstance(other, bool):
-        return str(one).lower() == str(other).lower()
-    if one == other:
-        return True
-    return any(read(one) is not None and read(one) == read(other) for read in (_nanoseconds, _bytes))
-
-
-def _nanoseconds(value: Any) -> float | None:
-    if isinstance(value, int):
-        return value
-    text = str(value)
-    parts = _DURATION_PART.findall(text)
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        return 0 if text == "0" else None
-    return sum(float(number) * _NANOSECONDS[unit] for number, unit in parts)
-
-
-def _bytes(value: Any) -> int | None:
-    match = _SIZE.fullmatch(str(value))
-    return int(match[1]) * _BYTES[match[2].lower()] if match else None
 
 
 def where(place: Place, entry: int | None = None) -> str:

@@ -1,0 +1,155 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observes and predicts the service of InfluxDB 0.10 to 1.x: a single server, or a data node."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+from ansible.module_utils.common.text.converters import to_native, to_text
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal, settings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, jobs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+START_SECONDS = 60
+REQUESTS = (
+    (settings.QUERY, "GET", "/query?q=SHOW+DATABASES"),
+    (settings.WRITE, "POST", "/write?db=dbfleet-no-such-database"),
+    (settings.PING, "GET", "/ping"),
+    (settings.PROFILE, "GET", "/debug/pprof/"),
+)
+
+
+class InfluxdbObserver(Observer):
+    """Every version reads the bcrypt hashes of every other, so logins are not observed."""
+
+    variables = "INFLUXD"
+
+    def __init__(self, params, baseline):
+        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        super(InfluxdbObserver, self).__init__(params, baseline)
+        self._api = Api(params)
+        self._meta_dir = ""
+
+    def parts(self):
+        # type: () -> List[Callable[[], Dict[str, Any]]]
+        return [self._settings, self._anonymous, self._metadata]
+
+    def same(self, one, other):
+        # type: (str, str) -> bool
+        return settings.same(one, other)
+
+    def tls_ports(self, observation):
+        # type: (Dict[str, Any]) -> List[int]
+        inputs = [value for name, value in observation.get("settings", {}).items() if re.match(r"\[\[opentsdb.* bind-address$", name)]
+        return [self.probe.port] + [int(port) for value in inputs for port in re.findall(r":(\d+)$", value)]
+
+    def is_edit(self, difference, after):
+        # type: (rule.Difference, Dict[str, Any]) -> bool
+        """Clients add and remove users and jobs. Each such change raises the index of meta.db, and a restored copy has an earlier one."""
+        if difference.kind not in ("administrators", "jobs"):
+            return super(InfluxdbObserver, self).is_edit(difference, after)
+        old, new = self.baseline.get("metadata"), after.get("metadata")
+        is_successor = not old or not new or (old[0] == new[0] and old[1] < new[1])
+        if difference.kind == "administrators" or None in (difference.before, difference.after):
+            return is_successor
+        was_replaced = self.baseline["queries"].get(difference.name) != after["queries"].get(difference.name)
+        lost_its_database = re.search("^fails: .*not found", difference.after)
+        was_disabled = difference.after == "not started" and self.files_were_edited(after)
+        return bool(is_successor and (was_replaced or lost_its_database)) or was_disabled
+
+    def _environment(self):
+        # type: () -> Dict[str, str]
+        directory = "/proc/{0}".format(self.processes[0]["pid"] if self.processes else "none")
+        try:
+            text = procfs.as_owner(directory, lambda: procfs.read(directory + "/environ"))
+        except EnvironmentError as error:
+            raise FleetError("The environment of influxd cannot be read: {0}".format(error))
+        return dict(entry.partition("=")[::2] for entry in text.split("\0") if entry.startswith(("INFLUXDB_", "HOME=", "USER=")))
+
+    def _settings(self):
+        # type: () -> Dict[str, Any]
+        environ = self._environment()
+        found = settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
+        settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
+        self._meta_dir = found["settings"].get("[meta] dir", "")
+        return found
+
+    def _anonymous(self):
+        # type: () -> Dict[str, Any]
+        """With profiling off, its page is not found. The database of the write is not found either, but only after the login."""
+        statuses = {name: self.status(method, path) for name, method, path in REQUESTS}
+        refused = [name for name, status in statuses.items() if status in (401, 403) or (name, status) == (settings.PROFILE, 404)]
+        return {"anonymous": {name: rule.REFUSED if name in refused else rule.ALLOWED for name in statuses}}
+
+    def _metadata(self):
+        # type: () -> Dict[str, Any]
+        """The index is read on the side of the queries that makes it cover a concurrent change."""
+        index = self._index()
+        queries = jobs.continuous_queries(self._api)
+        explains = self.baseline.get("explains", True) and self._api.version >= jobs.EXPLAINS_SINCE
+        states = {
+            name: jobs.parse_error(self._api, text) or (explains and jobs.plan_error(self._api, text)) or rule.RUNS
+            for name, text in queries.items()
+        }
+        return {
+            "administrators": {to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]},
+            "jobs": dict(jobs.subscriptions(self._api), **states),
+            "queries": {name: to_native(text) for name, text in queries.items()},
+            "explains": explains,
+            "metadata": self._index() if self.baseline else index,
+        }
+
+    def _index(self):
+        # type: () -> List[int]
+        """Clusters, 0.10 and 0.11 have no meta.db."""
+        found = catalog.Catalog(self._meta_dir) if self._meta_dir and catalog.exists(self._meta_dir) else None
+        return [found.cluster_id, found.index] if found else []
+
+    def predict(self, now):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Ask the target's own binary for its settings, and whether it parses the continuous queries. Only single servers are started."""
+        target, environ, found = self.params["target"], self._environment(), {}  # type: Dict[str, Any], Dict[str, str], Dict[str, Any]
+        user, is_single = self.processes[0]["user"], now.get("metadata") or self._api.version < [0, 12]
+        with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(program, user) as sandbox:
+            config = sandbox.copy(target["config"] or self.params["config"])
+            if "settings" in now:
+                found = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))
+            if now.get("queries") and is_single and version_tuple(target["version"]) >= [0, 12]:
+                found["jobs"] = self._predict_jobs(now, sandbox, config, environ)
+        return found
+
+    def _predict_jobs(self, now, sandbox, config, environ):
+        # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
+        if sandbox.start(config, dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false"), START_SECONDS):
+            raise FleetError("{0} does not start with this node's configuration".format(self.params["target"]["version"]))
+        api = Api(dict(self.params, url="http://" + sandbox.address(), certificate=None, username=None, password=None))
+        errors = {name: jobs.parse_error(api, to_text(text)) for name, text in now["queries"].items()}
+        return {name: errors.get(name) or state for name, state in now["jobs"].items()}
+
+
+def _with_consequences(now, predicted):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Add the listeners and the access: as observed, except where the predicted settings change them."""
+    for kind, derive in (("listeners", settings.ports), ("anonymous", settings.access)):
+        old, new = derive(now["settings"]), derive(predicted["settings"])
+        if kind in now:
+            predicted[kind] = {name: value for name, value in now[kind].items() if old.get(name) == new.get(name)}
+            predicted[kind].update((name, value) for name, value in new.items() if old.get(name) != value)
+    return predicted

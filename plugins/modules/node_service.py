@@ -1,0 +1,186 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_service
+short_description: Compare a service before and after a version change (internal)
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Observes what clients and peers depend on, which is settings, listening addresses, TLS, access without credentials, administrators,
+    logins and background work. Secret values are never returned.
+  - A difference does not fail the task. Check RV(objection) and RV(findings).
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+attributes:
+  check_mode:
+    support: full
+    description: Observes the service, and does not write the baseline.
+options:
+  state:
+    description:
+      - V(predicted) returns findings for what would change with O(target).
+      - V(recorded) saves the baseline in O(backup_dir). The baseline of a restart that was never verified is kept.
+      - V(compared) compares the service with the baseline.
+    type: str
+    choices: [predicted, recorded, compared]
+    required: true
+  product:
+    description: V(other) observes only the listeners, and whether O(url) needs credentials.
+    type: str
+    choices: [influxdb, other]
+    default: other
+  service:
+    description: The name of the service.
+    type: str
+    required: true
+  program:
+    description: The server's binary. For O(product=influxdb) its path, otherwise its name is enough.
+    type: str
+    required: true
+  config:
+    description: The server's configuration.
+    type: path
+  url:
+    description: The server's HTTP API as seen from the node itself. Proxies are not used. Required unless O(product=other).
+    type: str
+  certificate:
+    description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+    type: path
+  username:
+    description: An administrator, if authentication is enabled.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
+  timeout:
+    description: Seconds to wait for a response.
+    type: int
+    default: 30
+  backup_dir:
+    description: The directory of the change, C(backup/ID) below the state directory. Required unless O(state=predicted).
+    type: path
+  target:
+    description: The version that is to run. Required with O(state=predicted).
+    type: dict
+    suboptions:
+      version:
+        description: Its number.
+        type: str
+      package:
+        description: Its package file on the node, which is temporarily unpacked beside the file.
+        type: path
+      config:
+        description: The staged file that will replace O(config), if any.
+        type: path
+  announced:
+    description: The differences that findings have named, each with C(kind), C(name), and optionally the value C(after).
+    type: list
+    elements: dict
+    default: []
+  accept:
+    description: The ids of the findings that are accepted, as in C(fleet_accept).
+    type: raw
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Record the service before a restart
+  dbfleet.upgrade.node_service:
+    state: recorded
+    product: influxdb
+    service: influxdb
+    program: /usr/bin/influxd
+    config: /etc/influxdb/influxdb.conf
+    url: http://127.0.0.1:8086
+    backup_dir: /var/lib/dbfleet/backup/restart
+"""
+
+RETURN = r"""
+findings:
+  description: The findings for the predicted differences, or for the unexpected ones.
+  returned: unless O(state=recorded)
+  type: list
+  elements: dict
+announced:
+  description: O(announced) and the predicted differences. Pass it on with O(state=recorded).
+  returned: with O(state=predicted)
+  type: list
+  elements: dict
+objection:
+  description: Why the service is not verified, and what to do. Empty if it is verified.
+  returned: with O(state=compared)
+  type: str
+changes:
+  description: Each difference with C(kind), C(text) and C(status), which is V(announced), V(accepted), V(edited) or V(unexpected).
+  returned: with O(state=compared)
+  type: list
+  elements: dict
+compared:
+  description: The kinds that were observed both times.
+  returned: with O(state=compared)
+  type: list
+  elements: str
+not_compared:
+  description: What could not be observed.
+  returned: with O(state=compared)
+  type: list
+  elements: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+OBSERVERS = {
+    "influxdb": InfluxdbObserver,
+    "other": Observer,
+}
+TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}}
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["predicted", "recorded", "compared"], "required": True},
+    "product": {"type": "str", "choices": sorted(OBSERVERS), "default": "other"},
+    "service": {"type": "str", "required": True},
+    "program": {"type": "str", "required": True},
+    "config": {"type": "path"},
+    "url": {"type": "str"},
+    "certificate": {"type": "path"},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "timeout": {"type": "int", "default": 30},
+    "backup_dir": {"type": "path"},
+    "target": {"type": "dict", "options": TARGET},
+    "announced": {"type": "list", "elements": "dict", "default": []},
+    "accept": {"type": "raw", "default": []},
+}  # type: Dict[str, Dict[str, Any]]
+REQUIRED = [
+    ("state", "predicted", ["target"]),
+    ("state", "recorded", ["backup_dir"]),
+    ("state", "compared", ["backup_dir"]),
+    ("product", "influxdb", ["url", "config"]),
+]
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(ARGUMENTS, required_if=REQUIRED, supports_check_mode=True)
+    run(module, lambda: STATES[module.params["state"]](OBSERVERS[module.params["product"]], module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()
