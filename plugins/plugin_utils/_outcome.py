@@ -43,7 +43,18 @@ def node_objection(facts: Facts) -> str:
     node: NodeSummary = facts.get("fleet_node") or {}
     unchanged = _status(facts) == "nothing" or facts.get("fleet_untouched")
     deferred = facts.get("fleet_waiting") or node.get("compared_with_cluster")
-    return "" if not record and (unchanged or deferred) else objection(record)
+    data = "" if not record and (unchanged or deferred) else objection(record)
+    return " ".join(filter(None, [data, _service(facts).get("objection"), _package_objection(facts)]))
+
+
+def _service(facts: Facts) -> Facts:
+    """Return the result of node_service that the role registered, or {}."""
+    return facts.get("fleet_service") or {}
+
+
+def _package_objection(facts: Facts) -> str:
+    """The old version serves although its package script failed, so the package needs attention."""
+    return str((facts.get("fleet_swap") or {}).get("unconfigured") or "")
 
 
 def passes_gate(facts: Facts) -> bool:
@@ -58,6 +69,8 @@ def failure(facts: Facts, reason: str) -> Outcome:
     found, phase = node_objection(facts), facts["fleet_phase_entered"]
     result = coverage(comparison(facts))
     incomplete = (result == "partly" and phase != "upgrade") or (result == "not_compared" and reason == found)
+    if problems := {one["id"] for one in _service(facts).get("findings", ())}:
+        incomplete = problems == {ACCEPT_PARTIAL} and result != "differs"
     return {"status": "unverified" if found and incomplete else "failed", "phase": phase, "reason": reason}
 
 
@@ -93,7 +106,8 @@ def _only_comparison_failed(facts: Facts) -> bool:
     """A rollback compares last, so a comparison record shows that the old version responded."""
     record = comparison(facts)
     started = (facts.get("fleet_swap") or {}).get("outcome") not in ("failed", "swapped")
-    return bool(started and not facts.get("fleet_out_of_service") and record and objection(record))
+    differs = (record and objection(record)) or _service(facts).get("objection")
+    return bool(started and not facts.get("fleet_out_of_service") and differs)
 
 
 def _status(facts: Facts) -> str:

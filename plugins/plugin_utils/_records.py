@@ -85,6 +85,7 @@ class NodeSummary(TypedDict, total=False):
     snapshot_bytes: int
     verified: bool  # detection showed that the node serves its version
     compared_with_cluster: bool  # the data is compared after the cluster's last node
+    stages_rollback: bool  # a requested rollback runs the entry point stage_rollback first
     target_version: str  # on a path that moves data, the destination's version
     moved: bool  # all data has been moved
 

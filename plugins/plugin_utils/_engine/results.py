@@ -47,6 +47,8 @@ def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
     node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})
     if facts.get("fleet_fingerprint"):
         node["fingerprint"] = comparison(facts)
+    if "compared" in (facts.get("fleet_service") or {}):
+        node["service"] = {key: facts["fleet_service"][key] for key in ("compared", "not_compared", "changes")}
     if facts.get("fleet_entered") and "outcome" not in node:
         node["outcome"] = {
             "status": "unreachable",

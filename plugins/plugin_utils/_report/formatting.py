@@ -7,8 +7,15 @@
 from __future__ import annotations
 
 import datetime
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import (
+    ACCEPTED,
+    ANNOUNCED,
+    EDITED,
+    UNEXPECTED,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
@@ -50,6 +57,13 @@ _SWAP_STEPS = {
     "ready": "wait until ready",
     "stay": "check stability",
 }
+_CHANGES = {
+    UNEXPECTED: ("difference", "Differences"),
+    ACCEPTED: ("accepted change", "Accepted changes"),
+    ANNOUNCED: ("announced change", "Announced changes"),
+    EDITED: ("outside edit", "Changed by an operator or a client during the run"),
+}
+_KINDS = {"tls": "TLS", "anonymous": "access without credentials", "jobs": "background work"}
 _SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
 
 CONFIG_TERMS = {
@@ -212,6 +226,34 @@ def data(node: Facts) -> str:
     if node["data"] == "differs" and node["status"] == "rolled_back" and objection(node["fingerprint"]):
         return summary(node["fingerprint"]).replace("differs", "differed on the new version", 1)
     return summary(node["fingerprint"])
+
+
+def service(node: Facts) -> str:
+    """Summarize a node's service comparison."""
+    record = node.get("service") or {"compared": [], "changes": []}
+    statuses = Counter(change["status"] for change in record["changes"])
+    if not record["compared"]:
+        return "not compared"
+    if statuses[UNEXPECTED]:
+        return "differs"
+    if not statuses:
+        return "partly compared" if record["not_compared"] else "same"
+    return ", ".join(plural(count, _CHANGES[status][0]) for status, count in sorted(statuses.items()))
+
+
+def service_details(node: Facts) -> list[tuple[str, list[str]]]:
+    """Return the details of a node's service comparison as titled lists, leaving out empty ones."""
+    record = node.get("service") or {"compared": [], "not_compared": [], "changes": []}
+    compared = ", ".join(_KINDS.get(kind, kind) for kind in record["compared"])
+    parts = [
+        ("Comparison", [service(node), f"compared: {compared}"] if compared else []),
+        *(
+            (heading, [change["text"] for change in record["changes"] if change["status"] == status])
+            for status, (_noun, heading) in _CHANGES.items()
+        ),
+        ("Not compared", record["not_compared"]),
+    ]
+    return [(heading, lines) for heading, lines in parts if lines]
 
 
 def comparison(node: Facts) -> list[tuple[str, list[str]]]:

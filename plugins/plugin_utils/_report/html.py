@@ -339,6 +339,7 @@ _FILTERS: dict[str, Any] = {
     "compared": fmt.compared,
     "comparison": fmt.comparison,
     "data": fmt.data,
+    "service": fmt.service_details,
     "diff_lines": _diff_lines,
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,

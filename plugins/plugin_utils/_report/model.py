@@ -120,6 +120,7 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport
         "outcome": node["outcome"],
         "fingerprint": node["fingerprint"],
         "upgrade_fingerprint": node["upgrade_fingerprint"],
+        "service": node["service"],
         "backup": node["backup"],
         "rollback_package": node["rollback_package"],
         "config": node["config"],

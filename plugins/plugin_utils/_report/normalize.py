@@ -145,6 +145,11 @@ _fingerprint = {
     "partial_accepted": flag,
     "differences_accepted": flag,
 }
+_service = {
+    "compared": texts,
+    "not_compared": texts,
+    "changes": rows(record({"kind": text, "text": text, "status": text})),
+}
 _snapshot = {"path": text, "mode": text, "bytes": integer}
 _backup = {
     "kind": text,
@@ -226,6 +231,7 @@ read_nodes = rows(
             "outcome": record(_outcome),
             "fingerprint": record(_fingerprint),
             "upgrade_fingerprint": record(_fingerprint),
+            "service": record(_service),
             "backup": record(_backup),
             "rollback_package": record({"path": text, "source": text, "version": text}),
             "config": record(_config),

@@ -31,6 +31,7 @@ NodeReport = TypedDict(
         "outcome": Outcome | None,
         "fingerprint": Verification | None,
         "upgrade_fingerprint": Verification | None,
+        "service": Facts | None,
         "backup": Facts | None,
         "rollback_package": Facts | None,
         "config": Facts | None,

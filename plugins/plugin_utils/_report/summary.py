@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records im
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, stops
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import PARTIAL_PREFIX
 
-_HEAD = ("node", "from", "to", "status", "downtime", "data")
+_HEAD = ("node", "from", "to", "status", "downtime", "data", "service")
 
 # Only successful nodes are ever omitted.
 _MAX_ROWS = 30
@@ -33,7 +33,8 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
         verdict = verdict.replace(f": {message}", f": see {finding_id} above")
     lines = ["", verdict, *_errors(report, printed)]
     if shown:
-        lines += ["", *fmt.columns([_HEAD, *(_row(node) for node in shown)])]
+        width = None if any(node.get("service") for node in shown) else -1
+        lines += ["", *fmt.columns([row[:width] for row in (_HEAD, *map(_row, shown))])]
     if len(nodes) > len(shown):
         lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
     return "\n".join([*lines, "", f"Report: {page}" if page else "No report was written (check mode)."])
@@ -65,4 +66,5 @@ def _row(node: NodeReport) -> Sequence[str]:
         status,
         fmt.seconds(node["downtime"]),
         fmt.data(node),
+        fmt.service(node),
     )

@@ -21,9 +21,14 @@
     - name: Stage what the path needs
       ansible.builtin.include_role:
         name: dbfleet.upgrade.{{ fleet_role }}
-        tasks_from: stage
+        tasks_from: "{{ 'stage' if __fleet_run.direction == 'upgrade' else 'stage_rollback' }}"
         rolespec_validate: false
-      when: __fleet_run.direction == 'upgrade'
+      when: __fleet_run.direction == 'upgrade' or (__fleet_run.direction == 'rollback' and fleet_node.stages_rollback | default(false))
+
+    - name: Fail on the blockers that staging found
+      ansible.builtin.fail:
+        msg: "{{ fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | join('. ') }}."
+      when: fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | length > 0
 
     - name: Show that the node is ready
       dbfleet.upgrade.node_journal:

@@ -8,6 +8,7 @@
         fleet_serving: "{{ fleet_plan_node.to if fleet_plan_node.one_way else fleet_plan_node.from }}"
         fleet_upgrade_fingerprint: "{{ fleet_fingerprint }}"
         fleet_fingerprint: {}
+        fleet_service: {}
 
     - name: Record the start of the rollback
       dbfleet.upgrade.node_journal:

@@ -1,7 +1,11 @@
 ---
+# Roles read a rollback's entry as that of the upgrade that it undoes.
 - name: Select the node's entry in the plan
   ansible.builtin.set_fact:
-    fleet_plan_node: "{{ __fleet_plan | dbfleet.upgrade.fleet('plan_node', inventory_hostname) }}"
+    fleet_plan_node: "{{ __fleet_entry if __fleet_run.direction == 'upgrade' or __fleet_entry.state != 'upgrade'
+      else __fleet_entry | dbfleet.upgrade.fleet('to_undo') }}"
+  vars:
+    __fleet_entry: "{{ __fleet_plan | dbfleet.upgrade.fleet('plan_node', inventory_hostname) }}"
 
 - name: Prepare the node
   block:

@@ -1,7 +1,6 @@
 ---
-- name: Select the change to undo
+- name: Enter the rollback phase
   ansible.builtin.set_fact:
-    fleet_plan_node: "{{ fleet_plan_node | dbfleet.upgrade.fleet('to_undo') }}"
     fleet_phase_entered: rollback
 
 - name: Run the hooks before the change

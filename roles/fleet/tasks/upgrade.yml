@@ -12,6 +12,7 @@
     fleet_entered: true
     # A comparison made before the change says nothing about the change.
     fleet_fingerprint: {}
+    fleet_service: {}
     fleet_outcome: "{{ fleet_plan_node | dbfleet.upgrade.fleet('held', hostvars, hostvars['localhost'].fleet_wave_timing.late) }}"
 
 - name: Announce the wave

@@ -64,6 +64,7 @@
     fleet_standing: ""
     fleet_fingerprint: {}
     fleet_upgrade_fingerprint: {}
+    fleet_service: {}
     fleet_untouched: false
     fleet_out_of_service: false
     fleet_failure: {}
