@@ -29,6 +29,10 @@ documents-there:
   severity: blocker
   meaning: The new cluster has documents or revisions of its own.
   action: Delete those databases there, or accept the merge.
+functions-differ:
+  severity: blocker
+  meaning: The comparison found a validation, filter or update function that fails or decides differently.
+  action: Use the same query server, or fix the function in the old cluster.
 local-documents-differ:
   severity: blocker
   meaning: The comparison found missing or different `_local` documents.
@@ -61,6 +65,10 @@ password-hashes:
   severity: blocker
   meaning: The new cluster cannot check some users' passwords.
   action: Change its version or iteration limits, or accept and reset the passwords.
+password-upgrade:
+  severity: warning
+  meaning: A login to the new cluster can rewrite the user's document, which conflicts with later changes in the old one.
+  action: Set `[chttpd_auth] upgrade_hash_on_auth = false` on the new nodes until the migration has finished.
 properties-differ:
   severity: blocker
   meaning: The comparison found different revision or purge limits.
@@ -68,7 +76,7 @@ properties-differ:
 query-engine-differs:
   severity: warning
   meaning: The JavaScript engine changes.
-  action: Test design functions other than views.
+  action: Test show, list and rewrite functions.
 replications-own:
   severity: info
   meaning: Your own replications stay in the old cluster.
@@ -77,6 +85,10 @@ replicator-none:
   severity: error
   meaning: The new cluster has no `_replicator` database.
   action: Finish its setup.
+replicators-left:
+  severity: warning
+  meaning: Databases named `*/_replicator` are not copied, because both clusters would run their jobs.
+  action: Create them after the switch, and move their documents.
 security-cloudant:
   severity: blocker
   meaning: CouchDB ignores Cloudant's permissions, which can make a database public.

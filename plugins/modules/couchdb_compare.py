@@ -26,7 +26,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: The module only reads.
+    description: The module changes nothing. Check mode leaves out O(functions), which needs a temporary database.
 options:
   parallel:
     description: Number of O(databases) compared concurrently.
@@ -47,6 +47,11 @@ options:
   views:
     description: Whether to compare index results. Build the views first with M(dbfleet.upgrade.couchdb_views), or the queries
       can time out.
+    type: bool
+    default: true
+  functions:
+    description: Whether to run validation, filter and update functions on both servers, with the documents of O(sample). This creates
+      and deletes a database C(dbfleet_function_check_*) on each, which holds only code.
     type: bool
     default: true
   target_since:
@@ -93,8 +98,8 @@ databases:
   returned: when O(databases) is given
   type: dict
 equal:
-  description: Whether revisions, sampled content, properties and index results match. RV(security) and RV(local) are reported
-    separately.
+  description: Whether revisions, sampled content, properties, and the results of indexes and functions match. RV(security) and
+    RV(local) are reported separately.
   returned: success
   type: bool
 moving:
@@ -211,6 +216,16 @@ views:
     Null without O(views).
   returned: success
   type: dict
+functions:
+  description: The number of C(functions), and a reason by name in C(different), C(skipped) and C(untested) (cannot be run in the
+    source). Null without O(functions).
+  returned: success
+  type: dict
+rehashed:
+  description: The number of user C(documents) in which a login to the target only upgraded the password hash, and the C(first) ten.
+    They do not count as RV(differences).
+  returned: success
+  type: dict
 marks:
   description: Records of C(source) and C(target) from before the comparison, by which later changes are detected.
   returned: success
@@ -234,9 +249,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def answer(params, _check_mode, report=silent):
+def answer(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
-    return compare(params, connect, CLOCK, time.sleep, report)
+    return compare(dict(params, functions=params["functions"] and not check_mode), connect, CLOCK, time.sleep, report)
 
 
 def main():

@@ -91,7 +91,8 @@ databases:
     _users: 3
     metrics/east: 1204311
 replications:
-  description: Ids of the replication documents in C(_replicator).
+  description: Ids of the replication documents. Those of other replicator databases than C(_replicator) begin with the
+    database's name and a slash.
   returned: success
   type: list
   elements: str

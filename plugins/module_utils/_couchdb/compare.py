@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares two databases: revisions, sampled content, metadata and index results.
+"""Compares two databases: revisions, sampled content, metadata, and the results of indexes and functions.
 
 Writes may continue. After both feeds are read, their new rows are added and compared again until nothing changes or differs, or
 the wait is over. A new row that still differs counts as in transit.
@@ -22,6 +22,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_content import different_content
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_functions import FunctionComparison
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_revisions import (
     PART,
     RECENT,
@@ -35,10 +36,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata 
     differing_properties,
     effective_security,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -48,6 +50,7 @@ SPEC = pair.spec(
     wait={"type": "int", "default": 10},
     work_dir={"type": "path"},
     views={"type": "bool", "default": True},
+    functions={"type": "bool", "default": True},
     target_since={"type": "dict", "default": {}},
 )
 SIDES = ("source", "target")
@@ -66,8 +69,8 @@ class Comparison(object):
         self._sleep = sleep
         self._report = report
 
-    def run(self, directory):
-        # type: (str) -> Dict[str, Any]
+    def run(self, directory, probe):
+        # type: (str, Optional[FunctionComparison]) -> Dict[str, Any]
         # The marks come first, so that a write during the comparison invalidates them.
         source, target = [Metadata(side.client, side.database) for side in self._sides]
         result = _compare_metadata(source, target)
@@ -75,9 +78,13 @@ class Comparison(object):
         tally = self._settle()
         different = different_content(self._sides, tally.sample)
         views = compare_views(self._sides, tally.differing, directory, self._since is not None) if self._params["views"] else None
+        # Applications that use the target may have replaced design documents there.
+        replaced = (tally.differing or ()) if self._since is not None else ()
+        functions = probe and probe.compare(self._sides, tally.sample, lambda name: hashed(name) in replaced)
+        behaves = not any(one["different"] or one["skipped"] for one in (views, functions) if one)
         return dict(
             result,
-            equal=tally.equal and not (different or result["properties"] or (views and (views["different"] or views["skipped"]))),
+            equal=tally.equal and behaves and not (different or result["properties"]),
             moving=tally.is_moving,
             documents=dict(zip(SIDES, tally.documents)),
             differences=tally.counts,
@@ -86,6 +93,8 @@ class Comparison(object):
             examples=tally.examples,
             sample={"documents": len(tally.sample), "different": different},
             views=views,
+            functions=functions,
+            rehashed=tally.rehashed,
         )
 
     def _read(self, documents):
@@ -188,6 +197,7 @@ def _work_directory(parent):
 def compare(params, connect, clock, sleep, report):
     # type: (Dict[str, Any], Callable[[Any], Any], Callable[[], float], Callable[[float], Any], pair.Report) -> Dict[str, Any]
     """Return the result of couchdb_compare."""
+    probe = FunctionComparison() if params.get("functions") else None
 
     def compare_one(one, report):
         # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
@@ -197,7 +207,7 @@ def compare(params, connect, clock, sleep, report):
                 Side(connect(one[name]), database, one[name]["retries"], os.path.join(directory, name))
                 for database, name in zip(pair.databases(one), SIDES)
             ]
-            result = Comparison(sides, one, clock, sleep, report).run(directory)
+            result = Comparison(sides, one, clock, sleep, report).run(directory, probe)
         return dict(result, changed=False, seconds=round(clock() - begun, 1), requests=sum(side.client.requests for side in sides))
 
     return pair.for_each(params, compare_one, report)

@@ -17,6 +17,7 @@ import io
 import os
 from zlib import crc32
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import users
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.changes import follow
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import BUILT_IN
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.validation import REMOVED
@@ -142,6 +143,7 @@ class Tally(object):
         self.documents = [0, 0]
         self.counts = dict.fromkeys(KINDS, 0)
         self.recent = dict.fromkeys(TARGET_WRITES, 0)
+        self.rehashed = {"documents": 0, "first": []}  # type: Dict[str, Any]
         self.first = []  # type: List[Dict[str, Any]]
         self.examples = {}  # type: Dict[str, List[str]]
         self.differing = set()  # type: Optional[Set[int]]
@@ -193,6 +195,10 @@ class Tally(object):
         # type: (List[Dict[str, Any]]) -> None
         common = [one for one in found if one["difference"] == "revisions"]
         self._refine([one for one in common if one["source"]["revisions"] != one["target"]["revisions"]])
+        rehashed = self._rehashed([one for one in common if one["difference"] == "newer" and one["id"].startswith(users.PREFIX)])
+        self.rehashed["documents"] += len(rehashed)
+        self.rehashed["first"] += sorted(rehashed)[: SHOWN - len(self.rehashed["first"])]
+        found = [one for one in found if one["id"] not in rehashed]
         for one in found:
             kind = one["difference"]
             self.counts[kind] += 1
@@ -202,6 +208,17 @@ class Tally(object):
             if len(self.examples.setdefault(kind, [])) < SHOWN:
                 self.examples[kind].append(one["id"])
         self.first += found[: SHOWN - len(self.first)]
+
+    def _rehashed(self, newer):
+        # type: (List[Dict[str, Any]]) -> Set[str]
+        """Return the users whose only new revision is the winning one, and has only an upgraded hash."""
+        added = {one["id"]: set(one["target"]["revisions"]) - set(one["source"]["revisions"]) for one in newer}
+        names, found = sorted(added), set()  # type: List[str], Set[str]
+        for start in range(0, len(names), BATCH):
+            old, new = [side.client.documents(side.database, names[start : start + BATCH]) for side in self._sides]
+            winners = [name for name in set(old) & set(new) if added[name] == {new[name]["_rev"]}]
+            found.update(name for name in winners if users.is_rehashed(old[name], new[name]))
+        return found
 
     def _refine(self, found):
         # type: (List[Dict[str, Any]]) -> None

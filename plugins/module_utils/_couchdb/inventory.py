@@ -15,9 +15,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import Metadata, effective_security
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
     AUTH_DESIGN,
-    CLUSTER_LOCAL,
     REPLICATOR,
     USERS,
+    is_cluster_local,
+    is_replicator,
     matching,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -48,7 +49,7 @@ def read(params, connect):
     configured = settings.read(client)
     defaults = settings.effective({}, client.api())
     size, authentication = ((configured or defaults)[name] for name in ("couchdb/max_document_size", "chttpd_auth/authentication_db"))
-    selected = [name for name in matching(infos, params["details"]) if name not in CLUSTER_LOCAL]
+    selected = [name for name in matching(infos, params["details"]) if not is_cluster_local(name)]
     details = pair.for_each(
         dict(params, databases=selected, parallel=PARALLEL),
         lambda one, _report: _details(connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])),
@@ -62,7 +63,12 @@ def read(params, connect):
         "clustered": settings.is_clustered(welcome),
         "databases": {name: info["doc_count"] + info["doc_del_count"] for name, info in infos.items() if details.get(name) != {}},
         "details": {name: one for name, one in details.items() if one},
-        "replications": [name for name in client.names(REPLICATOR) if not name.startswith("_design/")],
+        "replications": [
+            job if database == REPLICATOR else database + "/" + job
+            for database in sorted(filter(is_replicator, infos))
+            for job in client.names(database)
+            if not job.startswith("_design/")
+        ],
         "exempted": [name for name in params.get("migrated", ()) if validation.restore(client, name, purge=False, check_mode=True)],
         "max_document_size": int(size if size.isdigit() else defaults["couchdb/max_document_size"]),
         "settings": configured,

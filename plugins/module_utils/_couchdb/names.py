@@ -22,8 +22,20 @@ USERS, REPLICATOR = "_users", "_replicator"
 AUTH_DESIGN = "_design/_auth"
 BUILT_IN = {USERS: AUTH_DESIGN, REPLICATOR: "_design/_replicator"}
 """Design documents that every server writes itself, with content that depends on its version."""
-CLUSTER_LOCAL = (REPLICATOR, "_global_changes", "_dbs", "_nodes")
-"""Databases that must stay in their cluster. A copy of _replicator would run every job twice."""
+SCRATCH = "dbfleet_function_check_"
+"""How the names of a comparison's temporary databases begin."""
+
+
+def is_replicator(name):
+    # type: (str) -> bool
+    """Return whether the server runs a database's documents as replication jobs."""
+    return name.rpartition("/")[2] == REPLICATOR
+
+
+def is_cluster_local(name):
+    # type: (str) -> bool
+    """Return whether a database must stay in its cluster. A copy of a replicator database would run every job twice."""
+    return is_replicator(name) or name in ("_global_changes", "_dbs", "_nodes") or name.startswith(SCRATCH)
 
 
 def document_name(url, source, target):

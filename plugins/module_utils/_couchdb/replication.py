@@ -18,18 +18,24 @@ from threading import Lock
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import long_ids, pair, users, validation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import (
+    long_ids,
+    pair,
+    unreadable,
+    users,
+    validation,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import ALL_REPLICAS, SCHEDULER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import sequence_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import create_target
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
-    CLUSTER_LOCAL,
     REPLICATOR,
     USERS,
     document_name,
+    is_cluster_local,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
@@ -278,7 +284,27 @@ class Replication(object):
                     poller.reset()
                     continue
             if not keep_waiting:
-                raise _stuck(self._databases[0], job)
+                raise self._stuck(job)
+
+    def _stuck(self, job):
+        # type: (Found) -> FleetError
+        error = to_native((job.get("info") or {}).get("error") or "")
+        found = "The replication of {0} makes no progress. It is {1}".format(to_native(self._databases[0]), job["state"])
+        remedy = next((text for words, text in REMEDIES if any(word in error for word in words)), "")
+        damaged = [] if remedy else self._unreadable()
+        if damaged:
+            found += " because the source cannot read {0}".format(name_list([to_native(name) for name in damaged]))
+            remedy = "restore these documents in the source from another replica or a backup, or purge them there"
+        remedy = (remedy or "look up the job in the target's log") + ". The next call resumes the job"
+        return FleetError(found + (error and ": " + error[:400]), remedy=remedy, reason="job")
+
+    def _unreadable(self):
+        # type: () -> List[str]
+        """A failed search must not hide the job's own error."""
+        try:
+            return unreadable.find(self._source, self._target, self._databases)
+        except FleetError:
+            return []
 
     def _begin(self, check_mode):
         # type: (bool) -> Found
@@ -331,10 +357,10 @@ class Replication(object):
 
     def _prepare(self, check_mode):
         # type: (bool) -> None
-        if set(self._databases) & set(CLUSTER_LOCAL):
+        for name in filter(is_cluster_local, self._databases):
             raise FleetError(
-                "{0} is a system database and must stay in its cluster".format(to_native(min(self._databases))),
-                remedy="leave it out; recreate the documents of _replicator by hand",
+                "{0} is a system database and must stay in its cluster".format(to_native(name)),
+                remedy="leave it out; recreate the documents of a replicator database by hand",
                 reason="system",
             )
         if not self._target.is_admin():
@@ -411,17 +437,6 @@ def refused(database, count):
         "{0} rejected {1}".format(to_native(database), plural(count, "document")),
         remedy="check the target's validate_doc_update functions and size limits, and that it can compile the design documents. Then"
         " replicate again with since_seq 0, as state=completed does. couchdb_compare names the missing documents",
-    )
-
-
-def _stuck(database, job):
-    # type: (str, Found) -> FleetError
-    error = to_native((job.get("info") or {}).get("error") or "")
-    remedy = next((text for words, text in REMEDIES if any(word in error for word in words)), "look up the job in the target's log")
-    return FleetError(
-        "The replication of {0} makes no progress. It is {1}{2}".format(to_native(database), job["state"], error and ": " + error[:400]),
-        remedy=remedy + ". The next call resumes the job",
-        reason="job",
     )
 
 

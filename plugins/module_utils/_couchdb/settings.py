@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The server settings that applications notice, with each version's defaults. Secrets are never returned."""
+"""The settings that a server reports, without those that only operators notice. Secrets are never returned.
+
+The API leaves out every key that no ini file sets. DEFAULTS completes it, above all with defaults that changed between versions.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,6 +23,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 UNLIMITED = "infinity"
+UPGRADE_HASH, CLAIMS = "chttpd_auth/upgrade_hash_on_auth", "jwt_auth/required_claims"
 # Name, default, and the later defaults by version (default.ini and the config:get calls of each).
 DEFAULTS = (
     ("couchdb/max_document_size", "4294967296", {(3, 0): "8000000"}),
@@ -49,21 +53,33 @@ DEFAULTS = (
     ("chttpd_auth/users_db_public", "false", {}),
     ("chttpd_auth/min_iterations", "1", {}),
     ("chttpd_auth/max_iterations", "1000000000", {}),
+    ("chttpd_auth/iterations", "10", {(3, 4): "600000"}),
+    ("chttpd_auth/pbkdf2_prf", "sha", {(3, 4): "sha256"}),
+    (UPGRADE_HASH, "false", {(3, 4): "true", (3, 4, 1): "false", (3, 5): "true"}),
+    ("chttpd_auth_lockout/mode", "off", {(3, 4): "enforce"}),
+    (CLAIMS, "", {(3, 4): "exp"}),
     ("couch_peruser/enable", "false", {}),
     ("mango/default_limit", "25", {}),
     ("native_query_servers/enable_erlang_query_server", "false", {}),
     ("query_server_config/reduce_limit", "true", {}),
     ("query_server_config/query_limit", UNLIMITED, {}),
     ("query_server_config/partition_query_limit", UNLIMITED, {}),
-)  # type: Tuple[Tuple[str, str, Dict[Tuple[int, int], str]], ...]
+)  # type: Tuple[Tuple[str, str, Dict[Tuple[int, ...], str]], ...]
 FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
 """Where most of these settings were before 3.2, and where later versions still look for them."""
 PER_PORT = ("authentication_handlers", "require_valid_user", "authentication_db")
 """In a cluster, these apply only to the node-local port if they are in a former section."""
 EQUIVALENT = {"default_security": {"admin_local": "everyone"}}
-WHOLE_SECTIONS = ("cors", "jwt_auth", "vhosts")
-SECRET_SECTIONS = ("admins", "jwt_keys")
-"""Only the keys of these sections are returned."""
+OPERATIONAL = re.compile(
+    r"(log|vendor|features|stats|prometheus|smoosh|ioq|ken|mem3|rexi|reshard|cluster|compaction|daemons|indexers|couchdb_engines|ssl|ssl_dist"
+    r"|dreyfus|couch_scanner|view_compaction|database_compaction|httpd_\w*handlers|native_query_servers)([._].*)?/"
+    r"|query_servers/(javascript|coffeescript|query)$|couchdb/(uuid|js_engine|maintenance_mode|file_compression|max_dbs_open|single_node)$"
+    r"|.*/(port|bind_address|url|backlog|\w+_options|\w+_dir|\w+_file)$"
+)
+"""Matches "section/key" of what belongs to a host or to its tuning, or is reported in another form."""
+PUBLIC = re.compile(r"(chttpd|couchdb|cors|csp|jwt_auth|vhosts|x_frame_options|attachments|uuids|couch_peruser)[^/]*/")
+SECRET = re.compile(r"(admins|jwt_keys|query_servers)/|.*/(?!password_(scheme|regexp)).*(secret|pass|token|key)")
+"""Other values than numbers and switches are returned only from public sections, and no value of a secret."""
 ENGINE = "query_servers/javascript"
 
 
@@ -92,17 +108,27 @@ def effective(config, version):
     for name, default, later in DEFAULTS:
         section, key = name.split("/")
         sections = (section,) + (() if key in PER_PORT and version >= (2,) else FORMER_SECTIONS.get(section, ()))
-        values = [config.get(one, {}).get(key) for one in sections] + [text for since, text in later.items() if version >= since]
-        value = next((text for text in values if text), default)
+        values = [config.get(one, {}).get(key) for one in sections] + [later[since] for since in sorted(later)[::-1] if version >= since]
+        value = next((text for text in values if text or text == default), default)
         found[name] = ", ".join(re.findall(r"(\w+)_authentication_handler", value)) or EQUIVALENT.get(key, {}).get(value, value)
     if "erlang" in config.get("native_query_servers", {}):
         found["native_query_servers/enable_erlang_query_server"] = "true"
-    for section, entries in config.items():
-        for key, value in entries.items():
-            if section in SECRET_SECTIONS or (section == "query_servers" and key not in ("javascript", "coffeescript")):
-                found[section + "/" + key] = "set"
-            elif section.partition(":")[0] in WHOLE_SECTIONS and value not in ("", "false"):
-                found[section + "/" + key] = value
+    if "jwt" not in found["chttpd/authentication_handlers"]:
+        found[CLAIMS] = ""
+    return dict(_reported(config, {name.partition("/")[2] for name in found}), **found)
+
+
+def _reported(config, known):
+    # type: (Dict[str, Dict[str, str]], Any) -> Dict[str, str]
+    """Return the other settings under their current section names. known are the keys of DEFAULTS."""
+    found = {}
+    for section in sorted(config, key=lambda one: one in FORMER_SECTIONS):
+        current = {"httpd": "chttpd", "couch_httpd_auth": "chttpd_auth"}.get(section, section)
+        for key, value in config[section].items():
+            name = current + "/" + key
+            if value and not OPERATIONAL.match(name) and not (current != section and key in known):
+                is_shown = not SECRET.match(name) and (PUBLIC.match(name) or re.match(r"([\d.]+|true|false|infinity)$", value))
+                found[name] = value if is_shown else "set"
     return found
 
 

@@ -19,6 +19,21 @@ except ImportError:  # Python 2.7 on the node has no typing
 SHOWN = 3
 NEW_HASHES = (3, 4)
 """The version that added pbkdf2_prf and the scheme simple+pbkdf2."""
+PREFIX = "org.couchdb.user:"
+HASH = ("password_scheme", "pbkdf2_prf", "iterations", "derived_key", "password_sha")
+
+
+def _format(user):
+    # type: (Dict[str, Any]) -> Tuple[Any, ...]
+    return user.get("password_scheme", "simple"), user.get("pbkdf2_prf", "sha"), user.get("iterations", 10000)
+
+
+def is_rehashed(before, after):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether a login upgraded a user's hash, and nothing else changed. That keeps the salt; a new password gets a new one."""
+    rest = [{key: value for key, value in user.items() if key not in HASH + ("_rev",)} for user in (before, after)]
+    formats = [_format(user) + ("pbkdf2_prf" in user,) for user in (before, after)]
+    return rest[0] == rest[1] and "salt" in before and "derived_key" in after and formats[0] != formats[1]
 
 
 def hash_formats(client, database):
@@ -28,7 +43,7 @@ def hash_formats(client, database):
     for row in client.rows(url_path(database, "_all_docs") + "?include_docs=true"):
         user = row.get("doc") or {}
         if "derived_key" in user or "password_sha" in user:
-            values = user.get("password_scheme", "simple"), user.get("pbkdf2_prf", "sha"), user.get("iterations", 10000)
+            values = _format(user)
             entry = found.setdefault(repr(values), dict(zip(("scheme", "prf", "iterations"), values), users=0, first=[]))
             entry["users"] += 1
             entry["first"] = (entry["first"] + [row["id"].partition(":")[2]])[:SHOWN]

@@ -47,16 +47,16 @@ def indexes(designs, partitioned):
     """Return the indexes of design documents by a name such as _design/app/_view/by_date."""
     found = {}
     for design, body in designs.items():
-        by_partition = bool(partitioned and _members(body, "options").get("partitioned", True))
+        by_partition = bool(partitioned and members(body, "options").get("partitioned", True))
         for field, endpoint in (("views", "_view"), ("indexes", "_search"), ("nouveau", "_nouveau")):
-            for name, definition in _members(body, field).items():
+            for name, definition in members(body, field).items():
                 # views.lib holds shared code.
                 if isinstance(definition, dict) and (endpoint != "_view" or ("map" in definition and name != "lib")):
                     found[u"/".join([design, endpoint, name])] = Index(design, name, endpoint, definition.get("reduce"), by_partition)
     return found
 
 
-def _members(body, field):
+def members(body, field):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
     """Old versions store design documents of any shape."""
     return body[field] if isinstance(body.get(field), dict) else {}

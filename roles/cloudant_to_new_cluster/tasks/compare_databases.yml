@@ -5,6 +5,7 @@
     target: "{{ cloudant_to_new_cluster_new }}"
     databases: "{{ __cloudant_to_new_cluster_names | default(cloudant_to_new_cluster_scene.pending) }}"
     views: "{{ __cloudant_to_new_cluster_with_views | default(true) }}"
+    functions: "{{ __cloudant_to_new_cluster_with_views | default(true) }}"
     sample: "{{ cloudant_to_new_cluster_sample }}"
     target_since: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('target_since') }}"
     work_dir: "{{ cloudant_to_new_cluster_work_dir or omit }}"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS, matching
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS, is_cluster_local, matching
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.state import changes, load
@@ -23,6 +23,7 @@ def select(old: Facts, patterns: Sequence[str]) -> tuple[list[str], list[str]]:
     """Return the databases to migrate, smallest first, and Cloudant's internal ones, which only an exact name selects."""
     sizes = old.get("databases") or {}
     names = {name for name in matching(sizes, patterns) if name == USERS or not name.startswith("_")}
+    names = {name for name in names if not is_cluster_local(name)}
     internal = names.intersection(CLOUDANT_INTERNAL).difference(patterns) if old.get("product") == "cloudant" else set()
     return sorted(names - internal, key=lambda name: (sizes[name], name)), sorted(internal)
 

@@ -32,6 +32,7 @@ REMEDIES = {
     " or their database was recreated, purge them or delete the database in the new cluster too",
     "document-conflicts": "resolve the conflicts in the new cluster",
     "views-differ": "enable the query server in the new cluster, or change the design document in the old one so that it works on both",
+    "functions-differ": "use the same query server in the new cluster, or change the function in the old one so that it works on both",
     "security-differs": "align _security, which is not copied after the first verification (dbfleet.upgrade.couchdb_security does it)",
     "users-security": "set [couchdb] users_db_security_editable = true on the new nodes and align _users/_security",
     "properties-differ": "set the same limits on both sides",
@@ -61,6 +62,7 @@ class Assessment:
             self._documents(result, merged)
             self._metadata(result)
             self._views(result["views"] or {})
+            self._functions(result.get("functions") or {})
 
     def _add(self, id_: str, text: str, harmless: bool = False) -> None:
         (self.notes if harmless else self.problems.setdefault(id_, [])).append(f"{self._name}: {text}")
@@ -86,6 +88,9 @@ class Assessment:
                     f"{plural(recent, 'document')} {text} since the verification ({_ids(result['examples']['recent_' + kind])})",
                     by_clients,
                 )
+        if (rehashed := result.get("rehashed")) and rehashed["documents"]:
+            users = f"{plural(rehashed['documents'], 'user')} ({_ids(rehashed['first'])})"
+            self._add(OCCUPIED, f"a login to the new cluster upgraded the password hash of {users}", harmless=True)
         if result["moving"]:
             self._add(OCCUPIED, "written to during the comparison", merged or self._in_use)
         if different := result["sample"]["different"]:
@@ -119,6 +124,14 @@ class Assessment:
             self._add(ACCEPT_PARTIAL, f"{name} ({text})")
         for name, text in views.get("broken", {}).items():
             self._add("views-differ", f"{name} already fails in the old cluster ({text})", harmless=True)
+
+    def _functions(self, functions: Facts) -> None:
+        for name, text in functions.get("different", {}).items():
+            self._add("functions-differ", f"in the new cluster, {name} {text}")
+        for name, text in functions.get("skipped", {}).items():
+            self._add(ACCEPT_PARTIAL, f"{name} ({text})")
+        for name, text in functions.get("untested", {}).items():
+            self._add("functions-differ", f"{name} was not run in the old cluster ({text})", harmless=True)
 
 
 def _both(values: Facts) -> str:

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS, is_replicator
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 
 EDITABLE = "couchdb/users_db_security_editable"
-NOT_LISTED = (EDITABLE, ENGINE, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
+NOT_LISTED = (EDITABLE, ENGINE, UPGRADE_HASH, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
 """Settings that have their own finding, or that applications do not notice."""
 ASPECTS = {
     "seq": "documents",
@@ -128,7 +128,14 @@ def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
         "info",
         [name for name in old["replications"] if not name.startswith("dbfleet ")],
         "These replications stay in the old cluster",
-        "after the switch, move their documents to the new cluster's _replicator",
+        "after the switch, move their documents to the new cluster",
+    )
+    yield from _named(
+        "replicators-left",
+        "warning",
+        sorted(name for name in old["databases"] if is_replicator(name) and name != REPLICATOR),
+        "These replicator databases are not copied, because both clusters would run their jobs",
+        "after the switch, create them in the new cluster with their _security, and move their documents",
     )
 
 
@@ -188,6 +195,14 @@ def _compatibility(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
                 " Users can lose access to their own documents, and roles the right to manage users",
                 "set [couchdb] users_db_security_editable = true on the new nodes, or add users-security to fleet_accept",
             )
+    if old["hash_formats"] and batch["pending"] and (new["settings"] or {}).get(UPGRADE_HASH) == "true":
+        yield finding(
+            "password-upgrade",
+            "warning",
+            "With [chttpd_auth] upgrade_hash_on_auth, a login to the new cluster can rewrite the user's document."
+            " A later change to that user in the old cluster then becomes a conflict",
+            "set upgrade_hash_on_auth = false on the new nodes until the migration has finished",
+        )
 
 
 def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
@@ -241,7 +256,7 @@ def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
             "query-engine-differs",
             "warning",
             f"The JavaScript engine changes from {before[ENGINE]} to {after[ENGINE]}",
-            "test validation, filter, update, show and list functions; only views are compared",
+            "test show, list and rewrite functions; the comparison runs the others",
         )
     # Additional administrators break no application.
     names = {*before, *(name for name in after if not name.startswith("admins/"))}.difference(NOT_LISTED)

@@ -150,7 +150,7 @@ def _record(
         "before": {"databases": len(entries), "documents": before, **left},
         "after": {"databases": len(entries), "documents": after, **left},
         "sentence": f"compared the revisions of {plural(before, 'document')} in {plural(len(entries), 'database')},"
-        " sampled content, properties, security and index results",
+        " sampled content, properties, security, and the results of indexes and functions",
         "differences": _first(differences, IN_REPORT),
         "skipped": _first(skipped, IN_REPORT),
         "notes": _first(notes + [text for entry in entries.values() for text in entry["notes"]], IN_REPORT),
