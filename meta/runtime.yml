@@ -13,6 +13,7 @@ action_groups:
   all:
     - cloudant_baseline
     - cloudant_cluster_info
+    - cloudant_config
     - cloudant_config_info
     - cloudant_copies_info
     - cloudant_install

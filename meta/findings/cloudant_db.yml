@@ -5,6 +5,10 @@ administrator-none:
   severity: error
   meaning: CouchDB 3 does not start without an administrator.
   action: Add one on each node.
+administrator-stray:
+  severity: blocker
+  meaning: An entry of `[admins]` is a setting that fell there when marked lines of an earlier release of this collection were removed. Its value is a working password.
+  action: Delete the administrator, set the setting again, and search the log for its requests.
 api-credentials:
   severity: error
   meaning: The credentials are not a server administrator's.
@@ -88,11 +92,19 @@ defaults-differ:
 format-former:
   severity: info
   meaning: The new version is configured to keep the old checksum and password hash formats.
-  action: Remove the settings once you need no rollback.
+  action: Delete `default.d/00-dbfleet-rollback.ini` and restart once no node needs a rollback.
+format-marked:
+  severity: warning
+  meaning: An ini file has a block that an earlier release of this collection marked. Removing it as a whole can delete or move other settings.
+  action: Leave it to the next upgrade or rollback, or delete only its two keys.
 format-one-way:
   severity: warning
   meaning: The new version converts database files, after which rollback is refused.
   action: Back up the data directory, or migrate to a new cluster.
+format-overridden:
+  severity: blocker
+  meaning: Your own setting makes the new version write checksums or password hashes that 3.3 cannot read.
+  action: Remove it until no node needs a rollback.
 in-maintenance:
   severity: error
   meaning: A member is in maintenance mode, and this run does not resume it.
@@ -145,6 +157,10 @@ node-alone:
   severity: warning
   meaning: A single node has downtime.
   action: Schedule a maintenance window.
+package-script-fails:
+  severity: error
+  meaning: A script of the new or the old Debian package fails on a configuration file, for example on two `bind_address` lines.
+  action: Edit the file as the finding says.
 package-system:
   severity: blocker
   meaning: The Cloudant Local installer is for another operating system.
@@ -169,6 +185,18 @@ service-unknown:
   severity: error
   meaning: The service does not exist.
   action: Set `cloudant_db_service`.
+settings-lost:
+  severity: warning
+  meaning: A backup has settings that an earlier release of this collection removed with its marked lines.
+  action: Set them again.
+settings-misplaced:
+  severity: warning
+  meaning: Settings fell into another section when marked lines of an earlier release of this collection were removed.
+  action: Move them back.
+settings-unsupported:
+  severity: blocker
+  meaning: The old version does not have a setting that was made since the upgrade.
+  action: Remove it, or accept that it has no effect.
 shard-copies-missing:
   severity: error
   meaning: Some shard replicas are unavailable.

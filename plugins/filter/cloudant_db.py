@@ -43,7 +43,7 @@ FUNCTIONS = {
     "_cloudant.db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
     "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "placed", "ready", "setting"),
     "_cloudant.db.detection": ("addresses", "hides_name", "kept", "looked_at", "summary"),
-    "_cloudant.db.formats": ("former_formats", "of_format", "of_new_formats", "of_written_formats", "record"),
+    "_cloudant.db.formats": ("of_format", "of_new_formats", "of_written_formats", "record"),
     "_cloudant.db.health": (
         "excused",
         "not_as_wanted",
@@ -60,7 +60,14 @@ FUNCTIONS = {
     "_node.changes": ("read_note",),
     "_node.checks": ("of_way_back",),
     "_cloudant.copies": ("compared",),
-    "_cloudant.deprecated": ("changed_security", "counted", "gone_back", "shares", "without_baseline"),
+    "_cloudant.deprecated": (
+        "changed_security",
+        "counted",
+        "former_formats",
+        "gone_back",
+        "shares",
+        "without_baseline",
+    ),
     "_cloudant.local": (
         "cut_off",
         "erlang_names",

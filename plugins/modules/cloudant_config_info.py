@@ -24,6 +24,27 @@ options:
   version:
     description: The CouchDB version that reads the files, for RV(files[].first_wins).
     type: str
+  target:
+    description: The version that is to replace O(version), or the same one. Enables RV(findings).
+    type: str
+  members:
+    description: The versions in the cluster.
+    type: list
+    elements: str
+    default: []
+  state_dir:
+    description: The state directory, whose backups and staged packages are examined for RV(findings).
+    type: path
+    default: /var/lib/dbfleet
+  package:
+    description: The name of the installed package, whose scripts are examined for RV(findings).
+    type: str
+    default: couchdb
+  scripts:
+    description: The maintainer scripts of the package of O(target), if it is not staged.
+    type: list
+    elements: str
+    default: []
 attributes:
   check_mode:
     support: full
@@ -69,6 +90,11 @@ files:
     first_wins:
       description: Whether the first of a repeated key counts, as before CouchDB 3.3. Present if O(version) is given.
       type: bool
+findings:
+  description: Preflight findings about the files, without their values.
+  returned: if O(target) is given
+  type: list
+  elements: dict
 vm_args:
   description: Text of C(vm.args), with which Erlang is started. Empty where there is none.
   returned: success
@@ -81,13 +107,25 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config_checks, package_scripts
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import LAST_KEY_WINS, ini_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = {
+    "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
+    "version": {"type": "str"},
+    "target": {"type": "str"},
+    "members": {"type": "list", "elements": "str", "default": []},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "package": {"type": "str", "default": "couchdb"},
+    "scripts": {"type": "list", "elements": "str", "default": []},
+}
 
 
 def info(etc, version=None):
@@ -106,11 +144,19 @@ def _read(path):
         return source.read()
 
 
+def answer(params):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    found = info(params["etc_dir"], params["version"])
+    if params["target"]:
+        scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
+        found["findings"] = config_checks.check(params, scripts + params["scripts"])
+    return found
+
+
 def main():
     # type: () -> None
-    arguments = {"etc_dir": {"type": "path", "default": "/opt/couchdb/etc"}, "version": {"type": "str"}}
-    module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
-    module.exit_json(**info(module.params["etc_dir"], module.params["version"]))
+    module = AnsibleModule(argument_spec=ARGUMENTS, required_by={"target": "version"}, supports_check_mode=True)
+    module.exit_json(**answer(module.params))
 
 
 if __name__ == "__main__":

@@ -180,6 +180,15 @@ files:
   type: list
   elements: str
   returned: for a file or URL
+defaults:
+  description: The text of CouchDB's C(default.ini); empty for other products.
+  returned: for a file or URL
+  type: str
+scripts:
+  description: The text of the C(config) and C(postinst) scripts of a Debian package of CouchDB; empty for others.
+  returned: for a file or URL
+  type: list
+  elements: str
 conffiles:
   description: The text of each configuration file in the package, by its path.
   returned: for a file or URL

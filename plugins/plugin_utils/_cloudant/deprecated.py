@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import record
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline, marked
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import is_unreadable, record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import configuration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
 
@@ -45,3 +45,8 @@ def shares(result: Facts) -> bool:
 def reading(node: NodeInfo, file: str, copy: str) -> list[str]:
     """Return HAProxy's -f options, with a copy in place of the file."""
     return [word for path in configuration(node, file) for word in ("-f", copy if path == file else path)]
+
+
+def former_formats(former: str, target: str) -> str:
+    """Return the ini text that keeps the target's files readable by the old version, or "" if none is needed."""
+    return "".join(f"[{section}]\n{key} = false\n" for section, key in marked.FORMATS if is_unreadable(former, target))

@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import RELATIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.compression import Payload
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package, damaged
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DEFAULTS, Package, damaged
 
 MAGIC = b"!<arch>\n"
 _AR_HEADER = 60
@@ -32,9 +32,9 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     """Return the package's metadata; digest and size are the file's."""
     members = _members(path, file, size)
     control, data = (_archive(path, members, stem) for stem in ("control.tar", "data.tar"))
-    fields, listed = _control(path, file, control)
+    fields, listed, scripts = _control(path, file, control)
     sizes, conffiles = {}, {}
-    for name, entry, text in _walk(path, file, data, listed):
+    for name, entry, text in _walk(path, file, data, listed | {DEFAULTS}):
         if not entry.isdir():
             sizes[name] = entry.size
         if text is not None:
@@ -52,7 +52,9 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         installed_size=int(declared) * 1024 if declared.isdecimal() else sum(sizes.values()),
         relations={field: fields[field] for field in RELATIONS if field in fields},
         files=tuple(sizes),
-        conffiles=conffiles,
+        conffiles={name: text for name, text in conffiles.items() if name in listed},
+        defaults=conffiles.get(DEFAULTS, ""),
+        scripts=scripts if DEFAULTS in conffiles else [],
         deb_members=f"{control.name} {data.name}",
     )
 
@@ -141,12 +143,13 @@ def _walk(
         raise damaged(path, f"the archive {member.name} has no end")
 
 
-def _control(path: str, file: BinaryIO, member: _Member) -> tuple[dict[str, str], set[str]]:
-    """Return the fields of the control file and the paths of the configuration files."""
-    texts = {"/control": "", "/conffiles": ""}
+def _control(path: str, file: BinaryIO, member: _Member) -> tuple[dict[str, str], set[str], list[str]]:
+    """Return the fields of the control file, the paths of the configuration files, and the scripts that configure."""
+    texts = {"/control": "", "/conffiles": "", "/config": "", "/postinst": ""}
     texts.update({name: text for name, _entry, text in _walk(path, file, member, texts) if text})
     lines = (line.split(":", 1) for line in texts["/control"].splitlines() if ":" in line and not line[0].isspace())
-    return {key: value.strip() for key, value in lines}, set(texts["/conffiles"].split("\n"))
+    fields = {key: value.strip() for key, value in lines}
+    return fields, set(texts["/conffiles"].split("\n")), [texts["/config"], texts["/postinst"]]
 
 
 def _field(path: str, fields: dict[str, str], name: str) -> str:

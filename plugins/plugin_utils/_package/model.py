@@ -6,10 +6,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
+DEFAULTS = "/opt/couchdb/etc/default.ini"
+"""CouchDB's defaults, which its packages do not declare as a configuration file."""
 DOWNLOAD_AGAIN = "Download the package again and compare its checksum with the vendor's"
 
 
@@ -38,6 +40,10 @@ class Package:
     system: str = ""
     deb_members: str = ""
     """Names of the control and data members of a .deb, whose suffixes give their compression."""
+    defaults: str = ""
+    """Text of DEFAULTS."""
+    scripts: list[str] = field(default_factory=list)
+    """Text of the config and postinst scripts of a .deb that has DEFAULTS."""
 
 
 def damaged(path: str, what: str) -> FleetError:

@@ -13,7 +13,7 @@ from typing import Any, BinaryIO
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.compression import Payload
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package, damaged
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DEFAULTS, Package, damaged
 
 MAGIC = rpm_file.LEAD
 _MD5 = rpm_file.SIGNATURE["MD5"][0]
@@ -27,7 +27,9 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         archive = file.tell()
         _verify_payload(path, signature, header, content, file)
         file.seek(archive)
-        conffiles = _conffiles(Payload(path, file, header.get("PAYLOADCOMPRESSOR", "gzip")), set(about.conffiles))
+        conffiles = _conffiles(
+            Payload(path, file, header.get("PAYLOADCOMPRESSOR", "gzip")), {*about.conffiles, DEFAULTS}
+        )
     except (ValueError, KeyError) as error:
         raise damaged(path, str(error)) from error
     return Package(
@@ -42,7 +44,8 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         installed_size=about.installed_size,
         relations=about.relations,
         files=tuple(about.files),
-        conffiles=conffiles,
+        conffiles={name: text for name, text in conffiles.items() if name in about.conffiles},
+        defaults=conffiles.get(DEFAULTS, ""),
     )
 
 

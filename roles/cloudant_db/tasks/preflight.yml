@@ -5,10 +5,23 @@
 - name: Query the load balancers
   ansible.builtin.import_tasks: query_balancers.yml
 
+- name: Read and check the configuration
+  dbfleet.upgrade.cloudant_config_info:
+    etc_dir: "{{ cloudant_db_etc_dir }}"
+    version: "{{ cloudant_db_node.running }}"
+    target: "{{ cloudant_db_next }}"
+    members: "{{ cloudant_db_versions }}"
+    state_dir: "{{ fleet_state_dir }}"
+    package: "{{ cloudant_db_package }}"
+    scripts: "{{ cloudant_db_offer.scripts | default([]) }}"
+  register: __cloudant_db_config
+  no_log: true
+  when: cloudant_db_flavour == 'couchdb' and hostvars['localhost'].fleet_run.direction != 'recover'
+
 - name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('preflight', fleet_target_version, __cloudant_db_cluster,
-      __cloudant_db_excused, __cloudant_db_balancers.results) }}"
+      __cloudant_db_excused, __cloudant_db_balancers.results) + __cloudant_db_config.findings | default([]) }}"
   vars:
     __cloudant_db_excused: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('excused', hostvars) }}"
   # Recovery must not be blocked by the state of other nodes.

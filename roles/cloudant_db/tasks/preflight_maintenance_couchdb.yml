@@ -1,7 +1,4 @@
 ---
-- name: Read the configuration
-  ansible.builtin.include_tasks: read_config.yml
-
 - name: Read the node's shards
   ansible.builtin.include_tasks: query_shards.yml
 

@@ -6,10 +6,6 @@
   failed_when: false
   when: fleet_kept.last is not none
 
-- name: Read the configuration
-  ansible.builtin.include_tasks: read_config.yml
-  when: fleet_kept.last is not none
-
 - name: Read the disk formats of the node's shards
   ansible.builtin.include_tasks: query_shards.yml
   vars:

@@ -1,20 +1,14 @@
 ---
-# Runs while the node serves: CouchDB reads its ini files only when it starts. Diffs would show password hashes and the Erlang cookie.
-- name: Keep the data readable by the old version
-  ansible.builtin.include_tasks: formats.yml
-  when: cloudant_db_upgrading
-
-- name: Configure the next start in maintenance mode
-  ansible.builtin.blockinfile:
-    path: "{{ __cloudant_db_config.files[-1].path }}"
-    marker: "{{ cloudant_db_flag_markers[item] }}"
-    insertbefore: "{{ 'BOF' if item == 'top' else omit }}"
-    block: |
-      [couchdb]
-      maintenance_mode = true
-    unsafe_writes: true
-  loop: [top, bottom]
-  diff: false
+# Runs while the node serves: CouchDB reads its ini files only when it starts.
+- name: Configure the next start in maintenance mode, with formats that both versions read
+  dbfleet.upgrade.cloudant_config:
+    state: prepared
+    source: "{{ fleet_plan_node.from if cloudant_db_upgrading else fleet_plan_node.to }}"
+    version: "{{ cloudant_db_wanted }}"
+    members: "{{ cloudant_db_versions }}"
+    etc_dir: "{{ cloudant_db_etc_dir }}"
+    state_dir: "{{ fleet_state_dir }}"
+  register: __cloudant_db_prepared
 
 # Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie.
 - name: Disable the package's debconf setup

@@ -23,10 +23,6 @@
         loop_var: __cloudant_db_step
       when: not fleet_untouched
 
-    - name: Remove the format settings of an upgrade that never started
-      ansible.builtin.include_tasks: formats.yml
-      when: fleet_untouched and cloudant_db_flavour == 'couchdb'
-
     - name: Clear the maintenance state of an unchanged node
       ansible.builtin.include_tasks: clear_state.yml
       when: fleet_untouched

@@ -5,11 +5,9 @@
     fleet_standing: "{{ 'The node is back in service. Fix the cause and run again.' if fleet_standing else '' }}"
 
 - name: Let the node restart in service
-  ansible.builtin.include_tasks: clear_flag.yml
-
-- name: Update the format settings
-  ansible.builtin.include_tasks: formats.yml
-  when: cloudant_db_flavour == 'couchdb'
+  ansible.builtin.include_tasks: settle_config.yml
+  vars:
+    cloudant_db_settled: "{{ cloudant_db_wanted }}"
 
 - name: Query the cluster
   ansible.builtin.include_tasks: query_cluster.yml

@@ -2,12 +2,10 @@
 cloudant_db_note: "{{ fleet_state_dir }}/maintenance.json"
 cloudant_db_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 cloudant_db_etc_copies: "{{ fleet_state_dir }}/stage/etc"
-# Existing ini files contain these markers, so their text cannot change.
-cloudant_db_formats_marker: "; {mark} what the former release can read, by dbfleet.upgrade"
-# Of duplicate keys in one file, CouchDB 3.2 uses the first and 3.3 the last, so the flag goes at both ends.
-cloudant_db_flag_markers:
-  top: "; {mark} maintenance mode, by dbfleet.upgrade"
-  bottom: "; {mark} out of service, by dbfleet.upgrade"
+cloudant_db_versions: "{{ __cloudant_db_cluster.versions | default({}) | list }}"
+# The version that preflight checks the node for.
+cloudant_db_next: "{{ fleet_target_version if hostvars['localhost'].fleet_run.direction == 'upgrade'
+  else fleet_kept.last.source | default(cloudant_db_node.running) }}"
 cloudant_db_balancer_list: "{{ cloudant_db_balancers | dbfleet.upgrade.fleet('as_list') }}"
 cloudant_db_record: "{{ __cloudant_db_recorded | dbfleet.upgrade.cloudant_db('read_note') }}"
 cloudant_db_is_changed: "{{ __cloudant_db_begun.stat.exists if cloudant_db_flavour == 'couchdb' else fleet_plan_node.one_way }}"

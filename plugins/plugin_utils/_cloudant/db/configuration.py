@@ -10,16 +10,13 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import package_manager
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import PORT, DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 NODE_LOCAL_PORT = 5986
-LEFT_BESIDE = (*package_manager.LEFT_BESIDE, ".dpkg-tmp", ".dbfleet-new")
-PACKAGED_FILES = ("default.", "nouveau.yaml")
-"""Prefixes of the files that an upgrade replaces. User settings belong in local.ini and local.d."""
 
 
 def setting(files: Sequence[Facts], section: str, key: str) -> str | None:
@@ -69,7 +66,7 @@ def of_configuration(node: DbNode, files: Sequence[Facts], holds: Facts, etc: st
 
 def of_defaults(result: Facts, etc: str) -> list[Finding]:
     """Return a finding for edited default files, given the output of dpkg --verify or rpm --verify."""
-    own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED_FILES)
+    own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED)
     changed = [line.split()[-1] for line in str(result.get("stdout") or "").splitlines() if line[2:3] == "5"]
     lost = [path for path in changed if path.startswith(own)]
     if not lost:
@@ -87,9 +84,7 @@ def of_defaults(result: Facts, etc: str) -> list[Finding]:
 def own_files(paths: Sequence[str], etc: str) -> list[str]:
     """Return the user's files: neither packaged defaults nor leftovers of dpkg and rpm."""
     relative = [(path, path[len(etc.rstrip("/")) + 1 :]) for path in paths]
-    return sorted(
-        path for path, name in relative if not name.startswith(PACKAGED_FILES) and not name.endswith(LEFT_BESIDE)
-    )
+    return sorted(path for path, name in relative if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE))
 
 
 def placed(paths: Sequence[str], etc: str, copies: str) -> list[dict[str, str]]:

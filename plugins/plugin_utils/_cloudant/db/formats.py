@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.marked import FORMATS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import formats
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.configuration import setting
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
@@ -18,44 +20,27 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import p
 
 NEW_DISK_FORMATS = ((2, 3), (3, 0))
 """The versions that raise disk_format_version, to 7 and 8."""
-READS_BOTH = (3, 4)
-"""The first version that reads the checksums and password hashes that 3.5 writes."""
-FORMER_FORMATS = (("couchdb", "write_xxhash_checksums"), ("chttpd_auth", "upgrade_hash_on_auth"))
-"""Settings that keep the formats of 3.3 if false. Both default to true from 3.5."""
-
-
-def former_formats(former: str, target: str) -> str:
-    """Return the ini text that keeps the target's files readable by the old version, or "" if none is needed.
-
-    Without it, the old version silently shows databases as empty or as they were before the upgrade.
-    """
-    known, wanted = parse(former), parse(target)
-    if known is None or wanted is None or not known.release < READS_BOTH <= wanted.release:
-        return ""
-    return "".join(f"[{section}]\n{key} = false\n" for section, key in FORMER_FORMATS)
 
 
 def of_new_formats(former: str, target: str) -> list[Finding]:
-    """Return findings for the formats that the target changes."""
-    found = []
-    if any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS):
-        message = f"CouchDB {target} converts the data to a format that {former} cannot read. Once it has started, rollback is refused"
-        found.append(
-            finding(
-                "format-one-way", "warning", message, "back up the data directory first, or use cloudant_to_new_cluster"
-            )
-        )
-    if former_formats(former, target):
-        message = f"CouchDB {target} will keep the checksum and password hash formats of {former}, which cannot read the new ones"
-        remedy = "once you no longer need a rollback, remove the marked lines from the last ini file and restart"
-        found.append(finding("format-former", "info", message, remedy))
-    return found
+    """Return findings for the disk formats that the target converts."""
+    if not any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS):
+        return []
+    message = f"CouchDB {target} converts the data to a format that {former} cannot read. Once it has started, rollback is refused"
+    remedy = "back up the data directory first, or use cloudant_to_new_cluster"
+    return [finding("format-one-way", "warning", message, remedy)]
+
+
+def is_unreadable(former: str, target: str) -> bool:
+    """Return whether the target can write files that the old version silently shows as empty, or as before the upgrade."""
+    known, wanted = parse(former), parse(target)
+    return known is not None and wanted is not None and known.release < READS_BOTH <= wanted.release
 
 
 def of_written_formats(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
     """Return a finding if the ini files let the running version write formats that the old one cannot read."""
-    on = [f"{key} = false" for section, key in FORMER_FORMATS if setting(files, section, key) != "false"]
-    if not on or not former_formats(former, running):
+    on = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
+    if not on or not is_unreadable(former, running):
         return []
     return [
         finding(

@@ -343,9 +343,9 @@ def test_startup_blockers_are_found(settings: str, vm_args: str, target: str, ex
     ],
 )
 def test_new_version_is_pinned_to_formats_the_old_one_reads(former: str, target: str, kept: bool) -> None:
-    settings = formats.former_formats(former, target)
+    settings = deprecated.former_formats(former, target)
     told = formats.of_new_formats(former, target)
-    assert ids(told) == [("format-one-way", "warning")] * former.startswith("2") + [("format-former", "info")] * kept
+    assert ids(told) == [("format-one-way", "warning")] * former.startswith("2")
     assert bool(settings) == kept
     # Written behind what was there, it counts, and the way back is open.
     files = [ini("[couchdb]\nwrite_xxhash_checksums = true\n" + settings)]

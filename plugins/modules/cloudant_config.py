@@ -1,0 +1,126 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: cloudant_config
+short_description: Add and remove the settings that a CouchDB node needs during a version change
+version_added: 0.1.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Runs on the node. Internal to the role P(dbfleet.upgrade.cloudant_db#role).
+  - Edits ini files by key, and writes nothing if any other setting would change. Keeps what CouchDB writes to a file at the same time.
+  - Removes the marked blocks of earlier releases of this collection.
+options:
+  state:
+    description:
+      - V(prepared) makes O(version) start in maintenance mode. From before 3.4 to 3.4 or later, it adds C(default.d/00-dbfleet-rollback.ini),
+        which keeps the former formats. For a version before 3.4, it spells the administrators' SHA-1 hashes as that version does.
+      - V(settled) restores the maintenance flag to what it was, and removes that file if O(version) is before 3.4.
+    type: str
+    choices: [prepared, settled]
+    required: true
+  version:
+    description: The version that starts next.
+    type: str
+    required: true
+  source:
+    description: The version that O(version) replaces. Required for O(state=prepared).
+    type: str
+  members:
+    description: The versions in the cluster. The former formats stay while one of them, or a backup of the node, needs them.
+    type: list
+    elements: str
+    default: []
+  etc_dir:
+    description: The configuration directory.
+    type: path
+    default: /opt/couchdb/etc
+  state_dir:
+    description: The state directory, which keeps the former value of the flag.
+    type: path
+    default: /var/lib/dbfleet
+attributes:
+  check_mode:
+    support: full
+    description: Reports the files that would change.
+  diff_mode:
+    support: none
+    description: A diff would show password hashes.
+seealso:
+  - module: dbfleet.upgrade.cloudant_config_info
+"""
+
+EXAMPLES = r"""
+- name: Let the next version start in maintenance mode
+  dbfleet.upgrade.cloudant_config:
+    state: prepared
+    source: 3.3.3
+    version: 3.5.2
+  become: true
+"""
+
+RETURN = r"""
+files:
+  description: The files that were changed, added or removed.
+  returned: success
+  type: list
+  elements: str
+preserve:
+  description: The files and directories that no package may change, for M(dbfleet.upgrade.node_swap).
+  returned: success
+  type: list
+  elements: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import OwnSettings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {
+    "argument_spec": {
+        "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
+        "version": {"type": "str", "required": True},
+        "source": {"type": "str"},
+        "members": {"type": "list", "elements": "str", "default": []},
+        "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
+        "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    },
+    "required_if": [("state", "prepared", ["source"])],
+    "supports_check_mode": True,
+}
+
+
+def answer(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    try:
+        own = OwnSettings(params["etc_dir"], params["state_dir"])
+        if params["state"] == "prepared":
+            changed = own.prepare(params["source"], params["version"], params["members"], not check_mode)
+        else:
+            changed = own.settle(params["version"], not check_mode)
+        return {"changed": bool(changed), "files": changed, "preserve": own.preserved()}
+    except EnvironmentError as error:
+        raise FleetError("Cannot edit the configuration: {0}".format(error), remedy="check etc_dir, its free space and its attributes")
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(**SPEC)
+    run(module, lambda: answer(module.params, module.check_mode))
+
+
+if __name__ == "__main__":
+    main()
