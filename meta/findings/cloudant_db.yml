@@ -7,7 +7,7 @@ administrator-none:
   action: Add one on each node.
 administrator-stray:
   severity: blocker
-  meaning: An entry of `[admins]` is a setting that fell there when marked lines of an earlier release of this collection were removed. Its value is a working password.
+  meaning: A setting fell into `[admins]` when marked lines of an earlier release of this collection were removed. Its value is a working password.
   action: Delete the administrator, set the setting again, and search the log for its requests.
 api-credentials:
   severity: error
@@ -103,7 +103,7 @@ format-one-way:
   action: Back up the data directory, or migrate to a new cluster.
 format-overridden:
   severity: blocker
-  meaning: Your own setting makes the new version write checksums or password hashes that 3.3 cannot read.
+  meaning: Your own setting, or `-couch_ini` without `default.d`, makes the new version write checksums or password hashes that 3.3 cannot read.
   action: Remove it until no node needs a rollback.
 in-maintenance:
   severity: error

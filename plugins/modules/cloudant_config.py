@@ -20,8 +20,8 @@ description:
 options:
   state:
     description:
-      - V(prepared) makes O(version) start in maintenance mode. From before 3.4 to 3.4 or later, it adds C(default.d/00-dbfleet-rollback.ini),
-        which keeps the former formats. For a version before 3.4, it spells the administrators' SHA-1 hashes as that version does.
+      - V(prepared) makes O(version) start in maintenance mode. From before 3.4 to 3.4 or later, it keeps the former formats with
+        C(default.d/00-dbfleet-rollback.ini). For a version before 3.4, it spells the administrators' SHA-1 hashes as that version does.
       - V(settled) restores the maintenance flag to what it was, and removes that file if O(version) is before 3.4.
     type: str
     choices: [prepared, settled]

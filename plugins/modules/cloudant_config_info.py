@@ -107,9 +107,10 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config_checks, package_scripts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config_checks, erlang, package_scripts
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import LAST_KEY_WINS, ini_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
@@ -149,7 +150,8 @@ def answer(params):
     found = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
-        found["findings"] = config_checks.check(params, scripts + params["scripts"])
+        arguments = [word for process in procfs.find(erlang.PROGRAM) for word in process["args"]]
+        found["findings"] = config_checks.check(params, scripts + params["scripts"], arguments)
     return found
 
 

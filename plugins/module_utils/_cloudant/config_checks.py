@@ -10,12 +10,27 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, damage, defaults, ini, live_file, marked, package_scripts
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import FORMATS, READS_BOTH, OwnSettings, release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
+    config,
+    damage,
+    defaults,
+    erlang,
+    ini,
+    live_file,
+    marked,
+    package_scripts,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
+    FORMATS,
+    FORMATS_FILE,
+    READS_BOTH,
+    OwnSettings,
+    release,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 
     Findings = List[Dict[str, str]]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -27,9 +42,9 @@ def _finding(name, severity, message, remedy):
     return [{"id": name, "severity": severity, "message": message, "remedy": remedy}]
 
 
-def check(params, scripts):
-    # type: (Dict[str, Any], List[str]) -> Findings
-    """Return the findings for a node that runs version and is to run target."""
+def check(params, scripts, arguments=()):
+    # type: (Dict[str, Any], List[str], Any) -> Findings
+    """Return the findings for a node that runs version, with these arguments, and is to run target."""
     etc, state_dir, version, target = (params[key] for key in ("etc_dir", "state_dir", "version", "target"))
     own = OwnSettings(etc, state_dir)
     found = _of_damage(etc, state_dir)
@@ -38,16 +53,14 @@ def check(params, scripts):
     for path, fault in package_scripts.failures(etc, scripts):
         message = "{0} has {1}, on which the package's script fails while the server is stopped".format(path, fault.problem)
         found += _finding("package-script-fails", "error", message, fault.remedy)
-    settings = ini.effective(own.planned(version, target, params["members"]), release(version))
     if release(target) < release(version):
-        return found + _of_newer_settings(etc, backup_etc(etc, state_dir, target, version), settings, target)
-    return found + (_of_formats(settings, own, target) if own.needs_formats(version, target, params["members"]) else [])
-
-
-def backup_etc(etc, state_dir, old, new):
-    # type: (str, str, str, str) -> str
-    """Return the copy of the configuration directory from before an upgrade."""
-    return os.path.join(state_dir, "backup", "couchdb-{0}-{1}".format(old, new), "files", etc.lstrip("/"))
+        backup = os.path.join(state_dir, "backup", "couchdb-{0}-{1}".format(target, version), "files", etc.lstrip("/"))
+        return found + _of_newer_settings(etc, backup, ini.effective(own.planned(False), release(version)), target)
+    if not own.needs_formats(version, target, params["members"]):
+        return found
+    sources = erlang.ini_sources(arguments)
+    is_read = not sources or any(os.path.basename(one) == "default.d" for one in sources)
+    return found + _of_formats(ini.effective(own.planned(is_read), release(target)), own, target)
 
 
 def _of_damage(etc, state_dir):
@@ -61,7 +74,7 @@ def _of_damage(etc, state_dir):
             "administrator-stray",
             "blocker",
             "Settings became server administrators, with their values as passwords, {0}: {1}".format(cause, name_list(administrators)),
-            "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, and search the log for these users",
+            "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, and search the log for them",
         )
     if others:
         message = "Settings fell into another section, where they have no effect, {0}: {1}".format(cause, ini.labels(others))
@@ -104,8 +117,8 @@ def _of_formats(settings, own, target):
     return _finding(
         "format-overridden",
         "blocker",
-        "With your value of {0}, CouchDB {1} writes what 3.3 cannot read, and a rollback is refused".format(ini.labels(overridden), target),
-        "remove these settings until no node needs a rollback",
+        "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read".format(target, ini.labels(overridden), FORMATS_FILE),
+        "remove your own values until no node needs a rollback; if the server is started with -couch_ini, include default.d",
     )
 
 

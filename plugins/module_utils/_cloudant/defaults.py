@@ -23,6 +23,24 @@ COMMENTED = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
 """Prose and examples have a space after the semicolon."""
 FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
 """Where the keys of a section were before 3.2, and where later versions still look for them."""
+UNDOCUMENTED = (
+    ((3, 4), ("jwt_auth", "required_claims"), "", "exp"),
+    ((3, 4), ("chttpd_auth_lockout", "mode"), "off", "enforce"),
+)
+"""Changes that the files do not show, because the older one has only an example or lacks the key: version, name, before and after."""
+
+
+def applying(text, version, settings):
+    # type: (str, Tuple[int, ...], Dict[Name, str]) -> Dict[Name, str]
+    """Return the defaults of a version, given its default.ini, without those that have no effect with these settings."""
+    found = {name: value for name, value in documented(text).items() if value is not None}
+    found.update((name, before if version < since else after) for since, name, before, after in UNDOCUMENTED)
+    has_jwt = "jwt_authentication_handler" in settings.get(("chttpd", "authentication_handlers"), "")
+    return {
+        name: value
+        for name, value in found.items()
+        if (has_jwt or name[0] != "jwt_auth") and (name in settings or lookup(settings, name) is None)
+    }
 
 
 def documented(text):

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import functools
 import os
 import re
 
@@ -38,6 +39,7 @@ FORMATS = (
 FORMATS_TEXT = (
     "; Added by dbfleet.upgrade: keeps checksums and password hashes readable by CouchDB 3.3 and earlier.\n"
     "; Once no node needs a rollback to such a version, delete this file and restart CouchDB.\n"
+    + "".join("[{0}]\n{1} = {2}\n".format(name[0], name[1], value) for name, value in FORMATS)
 )
 SHA1_HASH = "-pbkdf2:sha-", "-pbkdf2-"
 """Two prefixes of the same kind of administrator's hash. Before 3.4, CouchDB takes a value with the first for a password."""
@@ -85,11 +87,10 @@ class OwnSettings(object):
         readers = [version] + list(members) + rollback_versions(self._state_dir)
         return self.has_formats() and min(release(one) for one in readers) < READS_BOTH
 
-    def planned(self, source, version, members=()):
-        # type: (str, str, Iterable[str]) -> List[str]
-        """Return the ini files, without default.ini and the flag, as version will find them."""
-        formats = [self._formats_text()] if self.needs_formats(source, version, members) else []
-        return formats + [_readable(live_file.read(path), version) for path in self._paths]
+    def planned(self, with_formats):
+        # type: (bool) -> List[str]
+        """Return the ini files, without default.ini and the flag, as the next version will find them."""
+        return ([self._formats_text()] if with_formats else []) + [_unmarked(live_file.read(path)) for path in self._paths]
 
     def prepare(self, source, version, members, apply):
         # type: (str, str, Iterable[str], bool) -> List[str]
@@ -100,13 +101,7 @@ class OwnSettings(object):
             self._remember_flag(last)
             damage.rule_out(os.path.join(self._state_dir, "backup", "couchdb-{0}-{1}".format(source, version)), self._paths)
         for path in self._paths:
-
-            def change(text, flag=path == last):
-                # type: (str, bool) -> str
-                text = _readable(text, version)
-                return ini.put(text, config.IN_MAINTENANCE, "true") if flag else text
-
-            changed += self._edit(path, change, apply)
+            changed += self._edit(path, functools.partial(_prepared, version, path == last), apply)
         return changed
 
     def settle(self, version, apply):
@@ -115,12 +110,7 @@ class OwnSettings(object):
         changed = self._set_formats(self.has_formats() and release(version) >= READS_BOTH, apply)
         record = store.read_json(self._record)
         for path in self._paths:
-
-            def change(text, former=record.get(path)):
-                # type: (str, Optional[Dict[str, Any]]) -> str
-                return _former_flag(_unmarked(text), former) if former else _unmarked(text)
-
-            changed += self._edit(path, change, apply)
+            changed += self._edit(path, functools.partial(_settled, record.get(path)), apply)
         if apply:
             files.remove_file(self._record)
         return changed
@@ -143,12 +133,7 @@ class OwnSettings(object):
     def _formats_text(self):
         # type: () -> str
         """An existing file stays as it is, with the operator's edits."""
-        if os.path.exists(self.formats_file):
-            return live_file.read(self.formats_file)
-        text = FORMATS_TEXT
-        for name, value in FORMATS:
-            text = ini.put(text, name, value)
-        return text
+        return live_file.read(self.formats_file) if os.path.exists(self.formats_file) else FORMATS_TEXT
 
     def _set_formats(self, wanted, apply):
         # type: (bool, bool) -> List[str]
@@ -170,6 +155,12 @@ class OwnSettings(object):
         if apply:
             live_file.edit(path, change, own)
         return [path]
+
+
+def _prepared(version, is_last, text):
+    # type: (str, bool, str) -> str
+    text = _readable(text, version)
+    return ini.put(text, config.IN_MAINTENANCE, "true") if is_last else text
 
 
 def _readable(text, version):
@@ -196,8 +187,11 @@ def _unmarked(text):
     return ini.assign(bare, config.IN_MAINTENANCE, ["false"] * len(ini.values(bare, config.IN_MAINTENANCE)))
 
 
-def _former_flag(text, former):
-    # type: (str, Dict[str, Any]) -> str
-    lines = ini.scan(ini.assign(text, config.IN_MAINTENANCE, former["values"]))
+def _settled(former, text):
+    # type: (Optional[Dict[str, Any]], str) -> str
+    """Restore the flag's lines as they were recorded, and remove the section if it was added only for the flag."""
+    if not former:
+        return _unmarked(text)
+    lines = ini.scan(ini.assign(_unmarked(text), config.IN_MAINTENANCE, former["values"]))
     added = [number for number, line in enumerate(lines) if line.is_header and line.section == "couchdb" and not former["section"]]
     return ini.without_headers(lines, added)

@@ -12,8 +12,18 @@ import os
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, config_checks, ini, live_file, marked
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import FORMATS_FILE, OwnSettings, release
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
+    config,
+    config_checks,
+    ini,
+    live_file,
+    marked,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
+    FORMATS_FILE,
+    OwnSettings,
+    release,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 LAST = "local.d/10-admins.ini"
@@ -59,9 +69,9 @@ class Node(object):
         assert self.settings(version)[FLAG] == "true"
         OwnSettings(self.etc, self.state).settle(version, True)
 
-    def findings(self, version, target, scripts=()):
+    def findings(self, version, target, scripts=(), arguments=()):
         params = {"etc_dir": self.etc, "state_dir": self.state, "version": version, "target": target, "members": []}
-        return {one["id"]: one["message"] + ". " + one["remedy"] for one in config_checks.check(params, list(scripts))}
+        return {one["id"]: one["message"] + ". " + one["remedy"] for one in config_checks.check(params, list(scripts), arguments)}
 
 
 @pytest.fixture
@@ -197,7 +207,8 @@ def test_the_harm_of_an_earlier_release_is_named(node):
 
 
 def test_a_removal_by_hand_is_recognized_without_a_backup(node):
-    node.write(LAST, "max_document_size = 9\n" + ADMINS + "timeout = 1\n[log]\nlevel = info\niterations = 5\n[couch_httpd_auth]\ntimeout = 5\n")
+    others = "[log]\nlevel = info\niterations = 5\n[couch_httpd_auth]\ntimeout = 5\n"
+    node.write(LAST, "max_document_size = 9\n" + ADMINS + "timeout = 1\n" + others)
     assert node.findings("3.5.2", "3.5.2") == {}
     os.mkdir(node.state)
     found = node.findings("3.5.2", "3.5.2")
@@ -223,6 +234,12 @@ def test_the_operators_value_wins_and_is_named_if_it_prevents_the_rollback(node,
     assert list(node.findings("3.3.1", "3.5.2")) == [expected]
     node.change("3.3.1", "3.5.2")
     assert node.text() == own
+
+
+def test_a_server_that_does_not_read_the_formats_file_is_named(node):
+    arguments = ["-couch_ini", "etc/default.ini", "etc/local.ini", "-config", "default.d"]
+    assert list(node.findings("3.3.1", "3.5.2", arguments=arguments)) == ["format-overridden"]
+    assert list(node.findings("3.3.1", "3.5.2", arguments=arguments[:2] + ["etc/default.d/"])) == ["format-former"]
 
 
 def test_a_setting_that_the_old_version_lacks_stops_the_rollback(node):
@@ -256,4 +273,5 @@ TWO_SECTIONS = "[chttpd]\nbind_address = ::\n[prometheus]\nbind_address = ::\n"
 )
 def test_a_file_on_which_a_package_script_fails_is_named_in_both_directions(node, script, name, text, fails):
     node.write(name, text)
-    assert ["package-script-fails" in node.findings(*pair, scripts=[script]) for pair in [("3.2.2", "3.3.1"), ("3.3.1", "3.2.2")]] == [fails] * 2
+    for version, target in [("3.2.2", "3.3.1"), ("3.3.1", "3.2.2")]:
+        assert ("package-script-fails" in node.findings(version, target, [script])) == fails
