@@ -111,6 +111,8 @@ def test_a_file() -> None:
         "path": str(REAL),
         "sha256": DIGEST,
         "system": "",
+        "defaults": "",
+        "scripts": [],
         "checksum_verified": True,
         "deb_members": "control.tar.xz data.tar.xz",
         "size": REAL.stat().st_size,
