@@ -88,12 +88,13 @@ options:
   files:
     description:
       - Files to replace atomically between the installation and the restart.
-      - Their content, owner and mode are backed up first. A rollback removes a file that did not exist before.
+      - Their content, owner and mode are backed up first. A rollback restores them, and removes a file that did not exist before. A file
+        that was edited since it was placed stays as it is.
       - New package manager leftovers beside them, such as C(.dpkg-dist) files, are removed in both directions. Existing ones stay.
     type: list
     elements: dict
     default: []
-    suboptions:
+    suboptions: &file
       src:
         description: The prepared file on the node.
         type: path
@@ -111,12 +112,30 @@ options:
       mode:
         description: Octal mode, for example V('0640'). Defaults to that of the replaced file, or V('0644').
         type: str
+      replaces:
+        description: The SHA-256 of the file from which this one was derived. If the destination has another, the swap is refused.
+        type: str
+  rollback_files:
+    description: Files that a rollback puts in place, instead of restoring or keeping the destination.
+    type: list
+    elements: dict
+    default: []
+    suboptions: *file
+  preserve:
+    description:
+      - Files and directories that no installation may change, in either direction. They are saved just before it, and put back before the
+        start. The service's unit and environment files need not be listed.
+      - A missing file stays missing. A file that a package script adds to a directory is removed.
+    type: list
+    elements: path
+    default: []
   keep:
     description:
       - Files and directories to back up while the service is stopped, such as the metadata directory. Copying adds to the downtime. With
         O(stop_first), files that have been unchanged for two seconds are copied before the stop.
       - A rollback restores them if the new version never became ready. Otherwise they may hold acknowledged changes, so they are set
         aside and restored only if the old version does not start on them. RV(notes) reports that.
+      - If a rollback is given other paths than the upgrade, the data has moved, and the copy is not used.
       - See O(put_back) for versions whose data the old one does not read.
     type: list
     elements: path
@@ -140,8 +159,7 @@ options:
     default: []
   keep_unit:
     description:
-      - Keep the unit, init script and environment files even if they are unedited. Edited ones are always kept, and a rollback restores
-        all of them.
+      - Keep the unit, init script and environment files even if they are unedited. Edited ones are always kept.
     type: bool
     default: false
   left_by_new:
@@ -454,6 +472,10 @@ notes:
   type: list
   elements: str
   sample: []
+unconfigured:
+  description: The error of the old package's script, if the old version was started in spite of it. Otherwise empty.
+  returned: always
+  type: str
 served_by_new:
   description: Whether the new version was ready at any time, so that it may hold acknowledged changes.
   returned: always
@@ -520,6 +542,7 @@ FILE = {
     "owner": {"type": "str"},
     "group": {"type": "str"},
     "mode": {"type": "str"},
+    "replaces": {"type": "str"},
 }
 LEFT = {
     "folder": {"type": "path", "required": True},
@@ -573,6 +596,8 @@ ARGUMENTS = {
     "rollback_package": {"type": "dict", "options": PACKAGE},
     "displaced": {"type": "list", "elements": "dict", "options": PACKAGE, "default": []},
     "files": {"type": "list", "elements": "dict", "options": FILE, "default": []},
+    "rollback_files": {"type": "list", "elements": "dict", "options": FILE, "default": []},
+    "preserve": {"type": "list", "elements": "path", "default": []},
     "keep": {"type": "list", "elements": "path", "default": []},
     "folders": {"type": "list", "elements": "path", "default": []},
     "keep_unit": {"type": "bool", "default": False},

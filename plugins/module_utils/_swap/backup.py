@@ -6,6 +6,8 @@
 
     before.json, files/    the state before any change; before.json is written last and marks it complete
     keep/, keep.json       paths copied while the service was stopped; keep/ appears atomically, its digests follow later
+    placed.json            the digest of each file that the upgrade puts in place, to tell later edits from it
+    installing/            the files and service state around the installation that is under way (service_state.py)
     served                 the new version was ready at least once and may have acknowledged writes
     started                the new version may have run, and its additions to the data have not been moved aside
     aside-N/               the new version's data, if keep/ was restored and that data was not renamed in place
@@ -39,11 +41,12 @@ ASIDE = ".dbfleet-aside-{0}"
 
 
 class Backup(object):
-    """The backup directory of one swap."""
+    """The backup directory of one swap. A temporary one keeps what it overwrites in replaced/ of its parent."""
 
-    def __init__(self, directory):
-        # type: (str) -> None
+    def __init__(self, directory, parent=None):
+        # type: (str, Optional[str]) -> None
         self.directory = directory
+        self._replaced = os.path.join(parent or directory, "replaced")
         self._settled = None  # type: Optional[float]
         self._before = {}  # type: Dict[str, Any]
 
@@ -69,6 +72,12 @@ class Backup(object):
         os.rename(self.directory, "{0}.{1}".format(self.directory, number))
         self._before = {}
 
+    def discard(self):
+        # type: () -> None
+        tools.remove_file(self._path("before.json"))
+        tools.remove_entry(self.directory)
+        self._before = {}
+
     def take(self, dests, keep, facts):
         # type: (List[str], List[str], Dict[str, Any]) -> None
         """Copy the service's files and those to be replaced, and record the facts and the paths to copy later."""
@@ -82,7 +91,7 @@ class Backup(object):
         taken = [self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)]
         kept = [_to_keep(os.path.realpath(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
         tools.sync_tree(self.directory)
-        noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=kept)
+        noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=kept, tracks_edits=True)
         write_json(self._path("before.json"), noted, durable=True)
 
     def _take_file(self, dest, copy):
@@ -130,9 +139,35 @@ class Backup(object):
             remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(self.directory),
         )
 
-    def files_as_before(self):
+    def files_as_before(self, dests=None):
+        # type: (Optional[List[str]]) -> bool
+        return all(self._as_before(entry) for entry in self._entries(dests))
+
+    def _entries(self, dests):
+        # type: (Optional[List[str]]) -> List[Dict[str, Any]]
+        """Return the entries of these paths, by default those of the replaced files."""
+        return self.before().get("files", []) if dests is None else [entry for entry in self._taken() if entry["dest"] in dests]
+
+    def tracks_edits(self):
         # type: () -> bool
-        return all(self._as_before(entry) for entry in self.before().get("files", []))
+        """Return false for the backup of an earlier release, which has neither placed.json nor installing/."""
+        return bool(self.before().get("tracks_edits"))
+
+    def mark_placed(self, digests):
+        # type: (Dict[str, str]) -> None
+        if digests and digests != self.placed():
+            write_json(self._path("placed.json"), digests, durable=True)
+
+    def placed(self):
+        # type: () -> Dict[str, str]
+        return read_json(self._path("placed.json"))
+
+    def was_edited(self, dest):
+        # type: (str) -> bool
+        """Return whether a replaced file has content that is neither the saved nor the placed one."""
+        if not os.path.isfile(dest) or tools.digest_of(dest) in (self.former(dest).get("sha256"), self.placed().get(dest)):
+            return False
+        return self.tracks_edits() or (self.served() and os.path.getmtime(dest) > os.path.getmtime(self._path("served")))
 
     def _as_before(self, entry):
         # type: (Dict[str, Any]) -> bool
@@ -141,18 +176,10 @@ class Backup(object):
         now = tools.properties(entry["dest"])
         return all(now[name] == entry[name] for name in now)
 
-    def restore_files(self):
-        # type: () -> bool
-        """Restore the replaced files; return whether any changed."""
-        return bool(self._restore(self.before()["files"]))
-
-    def restore_permissions(self):
-        # type: () -> None
-        """Restore the owner and mode of the replaced files, which a package's scripts may have changed."""
-        for entry in self.before().get("files", []):
-            if entry["existed"] and os.path.exists(entry["dest"]):
-                os.chown(entry["dest"], entry["uid"], entry["gid"])
-                os.chmod(entry["dest"], entry["mode"])
+    def restore_files(self, dests=None):
+        # type: (Optional[List[str]]) -> List[str]
+        """Restore these files, by default the replaced ones; return those that changed."""
+        return self._restore(self._entries(dests))
 
     def tidy(self):
         # type: () -> bool
@@ -184,9 +211,9 @@ class Backup(object):
         if not os.path.isfile(dest):
             return
         found = tools.digest_of(dest)
-        copy = self._path("replaced", "{0}-{1}".format(os.path.basename(dest), found[:16]))
+        copy = os.path.join(self._replaced, "{0}-{1}".format(os.path.basename(dest), found[:16]))
         if found != self.former(dest).get("sha256") and not os.path.exists(copy):
-            make_dir(self._path("replaced"))
+            make_dir(self._replaced)
             tools.replace_file(dest, copy, os.geteuid(), os.getegid(), 0o600)
 
     def has_kept(self):
@@ -278,6 +305,19 @@ class Backup(object):
         os.unlink(marker)
         return aside
 
+    def reinstate(self, aside):
+        # type: (str) -> None
+        """Undo restore_kept(), given the directory that it returned."""
+        for entry in self._kept():
+            current = os.path.join(aside, os.path.basename(entry["copy"]))
+            if os.path.lexists(current):
+                tools.mirror_entry(current, entry["path"])
+
+    def has_moved(self, keep):
+        # type: (List[str]) -> bool
+        """Return whether the service now uses other paths than those that were copied."""
+        return bool(keep and self._kept()) and not {os.path.realpath(path) for path in keep} & {entry["path"] for entry in self._kept()}
+
     def _unused_suffix(self):
         # type: () -> str
         number = 1
@@ -316,7 +356,7 @@ class Backup(object):
 
     def mark_served(self):
         # type: () -> None
-        if os.path.isdir(self.directory):
+        if os.path.isdir(self.directory) and not self.served():
             write_json(self._path("served"), {"served": True}, durable=True)
 
     def served(self):

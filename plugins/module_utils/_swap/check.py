@@ -16,10 +16,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation, Package, Request  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (  # noqa: F401
+        FileSpec,
+        Observation,
+        Package,
+        Request,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -52,6 +57,15 @@ def validate(context, observed, underway, staged):
     else:
         _validate_upgrade(context, observed, underway, staged)
     context.copies.check()
+    _require_unedited(context, context.request.rollback_files if context.request.state == "restored" else context.files_to_place())
+
+
+def _require_unedited(context, specs):
+    # type: (Context, List[FileSpec]) -> None
+    """A staged file would undo an edit that it does not include."""
+    for spec in [one for one in specs if one.replaces and os.path.isfile(one.dest) and not context.is_placed(one)]:
+        if tools.digest_of(spec.dest) != spec.replaces:
+            raise FleetError("{0} was edited after its replacement was staged".format(spec.dest), remedy="run again")
 
 
 def _validate_put_back(request):

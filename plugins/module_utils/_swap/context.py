@@ -67,6 +67,7 @@ class Context(object):
         self.data = data
         self.hooks = hooks or Hooks()
         self.snapshots = snapshots
+        self.resumes = False  # an earlier run of this swap was interrupted
 
     def package_name(self):
         # type: () -> str
@@ -113,7 +114,7 @@ class Context(object):
     def look(self):
         # type: () -> Observation
         state = self.node.service.state()
-        placed = all(self.is_placed(spec) for spec in self.request.files)
+        placed = not self.files_to_place()
         return Observation(self.installed(), placed, state, self.process(state), self.node.probe.ask(), self.node.old_probe.ask())
 
     def process(self, state):
@@ -122,18 +123,42 @@ class Context(object):
         listening = self.node.processes.serving(self.node.probe.port)
         return listening or (self.node.processes.process(state.pid) if state.pid else None)
 
+    def files_to_place(self):
+        # type: () -> List[FileSpec]
+        """Return the upgrade's files that are not in place. One that was placed, and edited after an interruption, stays."""
+        placed = self.copies.placed() if self.resumes else {}
+        due = [spec for spec in self.request.files if not self.is_placed(spec)]
+        return [spec for spec in due if not (spec.dest in placed and self.copies.was_edited(spec.dest))]
+
+    def files_to_restore(self):
+        # type: () -> List[str]
+        """Return the replaced files that a rollback takes from the backup: not those that were edited, or have a replacement."""
+        given = [spec.dest for spec in self.request.rollback_files]
+        dests = [entry["dest"] for entry in self.copies.before().get("files", []) if entry["dest"] not in given]
+        preserved = tuple(os.path.join(path, "") for path in self.request.preserve) if self.copies.served() else ()
+        placed = [spec.dest for spec in self.request.files if self.is_placed(spec)]
+        unedited = [dest for dest in dests if dest in placed or not self.copies.was_edited(dest)]
+        return [dest for dest in unedited if not os.path.join(dest, "").startswith(preserved)]
+
+    def place(self, spec):
+        # type: (FileSpec) -> None
+        """Replace a file. Unless the request says otherwise, it keeps its current owner and mode."""
+        self.copies.save_unknown(spec.dest)
+        wanted = wanted_properties(spec, tools.ownership(spec.dest) if os.path.isfile(spec.dest) else self.copies.former(spec.dest))
+        tools.replace_file(spec.src, spec.dest, wanted["uid"], wanted["gid"], wanted["mode"])
+
     def is_placed(self, spec):
         # type: (FileSpec) -> bool
         if not os.path.isfile(spec.dest) or not os.path.isfile(spec.src):
             return False
         now = tools.properties(spec.dest)
-        former = self.copies.former(spec.dest) if self.copies.before() else now
-        return now == dict(wanted_properties(spec, former), sha256=tools.digest_of(spec.src))
+        return now == dict(wanted_properties(spec, now), sha256=tools.digest_of(spec.src))
 
     def is_swapped(self, observed, trusted):
         # type: (Observation, bool) -> bool
         """Return whether the upgrade is complete. trusted: a finished swap recorded that."""
         present = observed.installed == Installed(self.request.package.version, True) and observed.placed
+        present = present and not self.service_state.is_pending()
         serves = observed.state.running and self.node.probe.passes(observed.answer) and not self.has_unfinished_data()
         return present and serves and (trusted or self.runs_new(observed))
 
@@ -145,9 +170,11 @@ class Context(object):
 
     def is_restored(self, observed, trusted):
         # type: (Observation, bool) -> bool
-        present = observed.installed == Installed(self.old_version(), True) and self.copies.files_as_before() and not self._is_as_new()
-        serves = observed.state.running and self.node.old_probe.passes(observed.old_answer) and not self.copies.kept_is_broken()
-        complete = not self.missing() and not self.conffiles.is_pending()
+        has_files = self.copies.files_as_before(self.files_to_restore()) and all(map(self.is_placed, self.request.rollback_files))
+        present = observed.installed == Installed(self.old_version(), True) and has_files and not self._is_as_new()
+        is_broken = self.copies.kept_is_broken() and not self.copies.has_moved(self.request.keep)
+        serves = observed.state.running and self.node.old_probe.passes(observed.old_answer) and not is_broken
+        complete = not self.missing() and not self.conffiles.is_pending() and not self.service_state.is_pending()
         return present and serves and complete and (trusted or self.is_untouched(observed) or self._started_last(observed))
 
     def has_unfinished_data(self):
@@ -216,7 +243,8 @@ class Context(object):
         # type: () -> Starting
         """Take the snapshot and start the service. Under SELinux, first relabel the files that came from the state directory."""
         if any(map(os.path.exists, SELINUX)):
-            self.node.run_command(["restorecon", "-R"] + [spec.dest for spec in self.request.files] + self.request.keep)
+            placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
+            self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
         self.snapshots.take()
         return Starting(self.node, self.node.service.start())
 

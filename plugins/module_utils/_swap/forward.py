@@ -22,7 +22,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
 
 try:
@@ -35,11 +34,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SERVING_ORDER = ("fresh", "keep_files", "snapshot", "install", "place_files", "service", "reload", "stop", "copy_keep") + (
+SERVING_ORDER = ("fresh", "keep_files", "snapshot", "install", "service", "place_files", "reload", "stop", "copy_keep") + (
     ("data", "start", "ready", "stay")
 )
 STOPPED_ORDER = ("fresh", "keep_files", "snapshot", "copy_ahead", "stop", "copy_keep") + (
-    ("install", "place_files", "service", "reload", "data", "start", "ready", "stay")
+    ("install", "service", "place_files", "reload", "data", "start", "ready", "stay")
 )
 
 
@@ -56,7 +55,7 @@ class Forward(object):
         self.copies = context.copies
         self.install_due = observed.installed != Installed(self.request.package.version, True)
         serves_new = observed.state.running and context.runs_new(observed) and not context.has_unfinished_data()
-        self.restart_due = self.install_due or not observed.placed or not serves_new
+        self.restart_due = context.service_state.is_pending() or self.install_due or not observed.placed or not serves_new
         self.starting = None  # type: Optional[Starting]
 
     def run(self):
@@ -89,9 +88,8 @@ class Forward(object):
             self.copies.tidy()
         if self.install_due:  # an interrupted rollback may have reinstalled the old package
             self.context.conffiles.finish(self.context.package_names(), rollback=True)
+            self.context.service_state.restore(back=self.observed.installed == Installed(self.context.old_version(), True))
         if self.copies.before() and self._copies_are_outdated():
-            if self.copies.started():
-                self.context.service_state.restore(back=True)
             self.copies.retire()
         if self.copies.before():
             return False
@@ -125,6 +123,7 @@ class Forward(object):
         if not self.install_due:
             return False
         self.context.conffiles.begin(self.context.package_names())
+        self.context.service_state.save(self.context.package_name())
         self.context.hooks.configure_service(self.journal.note)
         self.node.packages.remove([one.name for one in self.context.displaced()])
         if self.request.stop_first:
@@ -149,26 +148,27 @@ class Forward(object):
             self.context.stop()
             self.journal.note("the package's own scripts had started the service; it was stopped again")
 
-    def place_files(self):
-        # type: () -> Optional[bool]
-        """Remove the package manager's leftovers, whose content the merged files already include, and place the files."""
-        self.context.conffiles.finish(self.context.package_names(), rollback=False)
-        tidied = self.copies.tidy()
-        due = [spec for spec in self.request.files if not self.context.is_placed(spec)]
-        for spec in due:
-            self.copies.save_unknown(spec.dest)
-            wanted = wanted_properties(spec, self.copies.former(spec.dest))
-            tools.replace_file(spec.src, spec.dest, wanted["uid"], wanted["gid"], wanted["mode"])
-        return tidied or bool(due)
-
     def service(self):
         # type: () -> Optional[bool]
+        self.context.conffiles.finish(self.context.package_names(), rollback=False)
         if not self.restart_due:
             return False
-        changed = self.context.service_state.restore(back=False)
+        replaced = [spec.dest for spec in self.request.files]
+        changed = [path for path in self.context.service_state.restore() if path not in replaced]
         if changed:
             self.journal.note("the package replaced or changed {0}; they were restored".format(", ".join(changed)))
         return self.context.hooks.configure_service(self.journal.note) or bool(changed)
+
+    def place_files(self):
+        # type: () -> Optional[bool]
+        """Remove the package manager's leftovers, whose content the merged files already include, and place the files."""
+        tidied = self.copies.tidy()
+        due = self.context.files_to_place()
+        if due:
+            self.copies.mark_placed({spec.dest: tools.digest_of(spec.src) for spec in self.request.files})
+        for spec in due:
+            self.context.place(spec)
+        return tidied or bool(due)
 
     def reload(self):
         # type: () -> Optional[bool]

@@ -20,7 +20,7 @@ READ_ONLY_STEPS = ("look", "verify", "fresh")
 
 RESULT = (
     ("changed", "finished", "outcome", "step", "steps", "downtime", "error", "reason", "notes")
-    + ("served_by_new", "kept", "log_tail", "run")
+    + ("served_by_new", "kept", "log_tail", "run", "unconfigured")
 )
 """The record's keys that the module returns."""
 
@@ -35,7 +35,7 @@ def new_record(swap_id, state, run):
 
 def result_of(record):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {name: record[name] for name in RESULT}
+    return {name: record.get(name, "") for name in RESULT}
 
 
 class Journal(object):

@@ -61,6 +61,8 @@ def request_from(parameters):
         parameters["keep_unit"],
         parameters["left_by_new"],
         [package_from(value) for value in parameters["displaced"]],
+        parameters["preserve"],
+        [file_from(value) for value in parameters["rollback_files"]],
     )
 
 

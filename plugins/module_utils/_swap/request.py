@@ -21,8 +21,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Package = collections.namedtuple("Package", ["path", "name", "version", "sha256"])
-FileSpec = collections.namedtuple("FileSpec", ["src", "dest", "uid", "gid", "mode"])
-"""uid, gid and mode: None for those of the file that is replaced."""
+FileSpec = collections.namedtuple("FileSpec", ["src", "dest", "uid", "gid", "mode", "replaces"])
+"""uid, gid and mode: None for those of the file that is replaced. replaces: the SHA-256 that this file must have, or None."""
 
 Request = collections.namedtuple(
     "Request",
@@ -42,6 +42,8 @@ Request = collections.namedtuple(
         "keep_unit",
         "left_by_new",
         "displaced",
+        "preserve",
+        "rollback_files",
     ],
 )
 Node = collections.namedtuple(
@@ -62,7 +64,8 @@ def file_from(value):
     # type: (Dict[str, Any]) -> FileSpec
     mode = value.get("mode")
     try:
-        return FileSpec(value["src"], value["dest"], _uid(value.get("owner")), _gid(value.get("group")), mode and int(mode, 8))
+        owner = _uid(value.get("owner")), _gid(value.get("group"))
+        return FileSpec(value["src"], value["dest"], owner[0], owner[1], mode and int(mode, 8), value.get("replaces"))
     except ValueError:
         raise FleetError("the mode of {0} is {1!r}".format(value["dest"], mode), "octal digits such as '0640'")
 

@@ -2,16 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores the old version from a swap's backup, changing only what differs."""
+"""Returns a node to the old version. It starts from the node as it is, and takes from the backup only what the upgrade replaced."""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
 import functools
+import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
 
@@ -52,6 +54,9 @@ class Rollback(object):
             journal.attempt(self.copies.mark_served)
         self.never_served = watched and not self.serves_now and not self.copies.served()
         self.starting = None  # type: Optional[Starting]
+        self._current_files = Backup(os.path.join(self.copies.directory, "current"), self.copies.directory)
+        self._has_undone_data = False
+        self._has_saved_state = True
 
     def run(self):
         # type: () -> None
@@ -60,6 +65,7 @@ class Rollback(object):
         if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
             self.journal.attempt(self.copies.mark_started)
         self.context.snapshots.begin_rollback(self.journal.note)
+        self.journal.attempt(self._current_files.discard)
         if self.serves_now:
             self.context.prepare_snapshot()
         for name in SERVING_ORDER if self.serves_now and not self.request.stop_first else STOPPED_ORDER:
@@ -97,17 +103,40 @@ class Rollback(object):
 
     def files(self):
         # type: () -> Optional[bool]
-        return bool(self.copies.before()) and self.copies.restore_files()
+        """An interrupted installation is undone first, so that its changes do not pass for the operator's."""
+        if not self.copies.before():
+            return False
+        if self.context.service_state.is_pending():
+            self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
+        is_restored = bool(self.context.service_state.restore(back=not self.install_due))
+        replaced = [entry["dest"] for entry in self.copies.before()["files"]]
+        dests = sorted(set(replaced + [spec.dest for spec in self.request.rollback_files]))
+        if dests and self.serves_now:
+            self.journal.attempt(functools.partial(self._current_files.take, dests, [], {"service": []}))
+        changing = self.context.files_to_restore() + [spec.dest for spec in self.request.rollback_files]
+        edited = [dest for dest in replaced if dest not in changing and not self.copies.files_as_before([dest])]
+        if edited:
+            self.journal.note("edited since the upgrade, and left as it is: {0}".format(", ".join(edited)))
+        return self._place_files() or is_restored
+
+    def _place_files(self):
+        # type: () -> bool
+        due = [spec for spec in self.request.rollback_files if not self.context.is_placed(spec)]
+        for spec in due:
+            self.context.place(spec)
+        return bool(self.copies.restore_files(self.context.files_to_restore()) or due)
 
     def data(self, change):
         # type: (DataChange) -> Optional[bool]
-        return not self.untouched and change.undo(self.journal.note)
+        undone = not self.untouched and change.undo(self.journal.note)
+        self._has_undone_data = self._has_undone_data or undone
+        return undone
 
     def keep(self):
         # type: () -> Optional[bool]
         never_served = self.never_served and self.copies.kept_differs()
         unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.context.data)
-        if self.untouched or not (self.copies.kept_is_broken() or never_served or unreadable):
+        if self.untouched or self.copies.has_moved(self.request.keep) or not (self.copies.kept_is_broken() or never_served or unreadable):
             return False
         self._restore_kept()
         return True
@@ -118,9 +147,11 @@ class Rollback(object):
         return self.copies.renames() and self.install_due and self.copies.kept_differs()
 
     def _restore_kept(self):
-        # type: () -> None
+        # type: () -> str
+        self._has_undone_data = True
         aside = self.copies.restore_kept()
         self.journal.note("what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside))
+        return aside
 
     def install(self):
         # type: () -> Optional[bool]
@@ -128,11 +159,35 @@ class Rollback(object):
         paths += [one.path for one in self.context.missing()]
         if paths:
             self._guard_conffiles(self.context.conffiles.begin)
-            with watch_downtime(self.node, self.context.process(self.node.service.state()), self.journal):
-                self.context.install(paths)
-            self.journal.attempt(self.copies.restore_permissions)
+            self.journal.attempt(functools.partial(self.context.service_state.save, self.context.package_name()))
+            self._has_saved_state = self.context.service_state.is_pending()
+            try:
+                with watch_downtime(self.node, self.context.process(self.node.service.state()), self.journal):
+                    self.context.install(paths)
+            except FleetError as error:
+                self._installation_failed(error)
         self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
+
+    def _installation_failed(self, error):
+        # type: (FleetError) -> None
+        """Continue if the old version is unpacked. Otherwise let the new one serve again, and raise the error."""
+        if self.context.installed().version == self.old and not self.context.missing():
+            self.journal.record["unconfigured"] = (
+                "The old version was started, but its package is not fully installed: {0}. What to do: fix the cause, then run"
+                " dpkg --configure -a, or install the package again.".format(problem_of(error))
+            )
+            return
+        if self.serves_now and not self._has_undone_data and self.context.installed().version != self.old:
+            self.context.service_state.restore()
+            self._current_files.restore_files()
+            self.reload()
+            if not self.node.service.state().running:
+                starting = self.context.start()
+                starting.wait(self.node.probe, self.journal.came_up)
+                starting.stay()
+            self.node.service.reset_start_timeout(0.0)
+        raise error
 
     def _guard_conffiles(self, action):
         # type: (Callable[[List[str]], None]) -> None
@@ -144,7 +199,10 @@ class Rollback(object):
 
     def service(self):
         # type: () -> Optional[bool]
-        changed = self.context.service_state.restore(back=True)
+        changed = self.context.service_state.restore(back=True, fallback=not self._has_saved_state)
+        if not self._has_saved_state:
+            self._place_files()
+        self.journal.attempt(self._current_files.discard)
         return self.context.hooks.restore_service(restarts=not self.untouched) or bool(changed)
 
     def reload(self):
@@ -197,14 +255,24 @@ class Rollback(object):
 
     def _copy_may_help(self):
         # type: () -> bool
-        return self.copies.has_kept() and self.copies.kept_differs()
+        return self.copies.has_kept() and not self.copies.has_moved(self.request.keep) and self.copies.kept_differs()
 
     def _second_try(self, problem):
         # type: (str) -> None
         """Restore the backup, because the old version does not start on the current data."""
         self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
-        for name in ("stop", "restore_kept", "reload", "start", "ready"):
-            self.journal.step("undo_" + name.replace("restore_kept", "keep"), getattr(self, name, self._restore_kept))
+        self.journal.step("undo_stop", self.stop)
+        asides = []  # type: List[str]
+        self.journal.step("undo_keep", lambda: asides.append(self._restore_kept()))
+        try:
+            for name in ("reload", "start", "ready"):
+                self.journal.step("undo_" + name, getattr(self, name))
+        except FleetError:
+            if not self.copies.renames():
+                self.context.stop()
+                self.copies.reinstate(asides[0])
+                self.journal.note("the copy did not help, so the kept paths have their current content again")
+            raise
 
 
 def describe_state(context):
@@ -219,4 +287,5 @@ def describe_state(context):
         "the files are {0}as before".format("" if context.copies.files_as_before() else "not "),
         "the backup is in {0}".format(context.copies.directory),
     ]
-    return "Now {0}. What to do: remove the cause, then call again with state=swapped or state=restored".format(", ".join(parts))
+    remedy = "remove the cause, then run the upgrade again or dbfleet.upgrade.recover (node_swap: state=swapped or state=restored)"
+    return "Now {0}. What to do: {1}".format(", ".join(parts), remedy)

@@ -47,6 +47,7 @@ class Call(object):
         self.store = store
         self.spawn = spawn
         self.context = Context(request, node, Backup(store.kept), data, snapshots, hooks)
+        self.context.resumes = check.is_underway(store.read(), request)
 
     def predict(self):
         # type: () -> Dict[str, Any]
@@ -159,8 +160,9 @@ class Call(object):
     def _finish_done(self, former, underway):
         # type: (Dict[str, Any], bool) -> Dict[str, Any]
         """Report that nothing is left to do, and complete the record of an interrupted swap."""
-        if not underway:
-            return self._result("unchanged")
+        if not underway:  # the controller may have missed the result
+            is_same = (former.get("id"), former.get("outcome")) == (self.request.id, self.request.state)
+            return dict(self._result("unchanged"), downtime=former["downtime"] if is_same else 0.0)
         self.context.copies.tidy()
         former["notes"].append(_resume_note(former))
         if self.request.state == "swapped":

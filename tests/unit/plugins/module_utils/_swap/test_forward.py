@@ -326,13 +326,13 @@ def package(host, version):
 
 def request_for(host, **changes):
     files = [
-        FileSpec(host.path("stage", "influxdb.conf"), host.path("etc", "influxdb.conf"), None, None, None),
-        FileSpec(host.path("stage", "extra.conf"), host.path("etc", "extra.conf"), None, None, 0o600),
+        FileSpec(host.path("stage", "influxdb.conf"), host.path("etc", "influxdb.conf"), None, None, None, None),
+        FileSpec(host.path("stage", "extra.conf"), host.path("etc", "extra.conf"), None, None, 0o600, None),
     ]
     values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "run", "package": package(host, NEW), "files": files}
     values.update(rollback_package=package(host, OLD), keep=[host.path("meta")])
     values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", folders=[], keep_unit=False, left_by_new=[])
-    values.update(displaced=[])
+    values.update(displaced=[], preserve=[], rollback_files=[])
     values.update(changes)
     return Request(**values)
 
@@ -485,14 +485,14 @@ class TestSwapped(object):
         assert swap(host)["outcome"] == "unchanged"
 
     def test_a_full_disk_does_not_roll_back_a_serving_version(self, host):
-        host.failing = SeldomFails("before write_json", 2, IOError("no space"))
+        host.failing = SeldomFails("before write_json", 4, IOError("no space"))
         result = swap(host)
         assert result["outcome"] == "swapped" and "could not be completed" in result["notes"][0]
         assert_new(host)
 
     def test_a_full_disk_does_not_prevent_a_rollback(self, host):
         host.behaviour[NEW] = CRASHES
-        host.failing = SeldomFails("before write_json", 2, IOError("no space"))
+        host.failing = SeldomFails("before write_json", 4, IOError("no space"))
         result = swap(host)
         assert result["outcome"] == "restored" and "could not be completed" in result["notes"][0]
         assert_old(host)
@@ -1066,12 +1066,118 @@ class TestRestored(object):
         assert swap(host)["outcome"] == "swapped"
         assert_new(host)
 
-    def test_edits_made_since_are_kept_beside(self, host):
+
+def scripts_write(host, name, text):
+    """Make each installation write a file."""
+    install = host.install
+
+    def installing(*paths):
+        host.put(name, text)
+        install(*paths)
+
+    host.install = installing
+
+
+def replacement(host, text, replaces=None):
+    host.put("stage/back.conf", text)
+    return [FileSpec(host.path("stage/back.conf"), host.path("etc/influxdb.conf"), None, None, None, replaces)]
+
+
+class TestTodaysFiles(object):
+    """Both directions start from the node as it is, not from what an earlier step saved."""
+
+    @pytest.mark.parametrize("stop_first", [False, True])
+    def test_a_rollback_keeps_what_was_edited_since_the_upgrade(self, host, stop_first):
+        host.put("unit", "the operator's")
+        host.service_files = [host.path("unit")]
         swap(host)
-        host.put("etc/influxdb.conf", "edited by hand", 0o640)
-        result = swap(host, state="restored")
-        assert_old(host)
-        assert "edited by hand" in texts_below(result["kept"]["dir"])
+        host.put("etc/influxdb.conf", "auth on", 0o600)
+        host.put("unit", "edited since")
+        host.is_enabled = False
+        scripts_write(host, "unit", "packaged")
+        scripts_write(host, "etc/influxdb.conf", "by the script")
+
+        result = swap(host, state="restored", stop_first=stop_first)
+        assert (result["outcome"], host.running, host.is_enabled) == ("restored", OLD, False)
+        assert (host.get("etc/influxdb.conf"), host.get("unit")) == ("auth on", "edited since")
+        assert mode_of(host.path("etc/influxdb.conf")) == 0o600
+        assert "left as it is: " + host.path("etc/influxdb.conf") in result["notes"][0]
+        assert swap(host, state="restored")["outcome"] == "unchanged"
+
+    def test_a_rollback_places_a_replacement_unless_that_is_out_of_date(self, host):
+        swap(host)
+        files = replacement(host, "carried back", host_files.digest_of(host.path("etc/influxdb.conf")))
+        host.put("etc/influxdb.conf", "edited after staging")
+        with pytest.raises(FleetError, match="edited after its replacement was staged"):
+            swap(host, state="restored", rollback_files=files)
+        host.put("etc/influxdb.conf", "new")
+        assert swap(host, state="restored", rollback_files=files)["outcome"] == "restored"
+        assert host.get("etc/influxdb.conf") == "carried back"
+
+    @pytest.mark.parametrize("state", ["swapped", "restored"])
+    def test_preserved_files_are_final_at_the_start_wherever_the_swap_is_killed(self, tmp_path, monkeypatch, state):
+        for at in itertools.count(1, 3):
+            os.mkdir(str(tmp_path / str(at)))
+            with monkeypatch.context() as patch:
+                host = watched(Host(str(tmp_path / str(at))), patch)
+                options = {"files": [], "keep": [], "stop_first": True, "preserve": [host.path("etc"), host.path("default")]}
+                if state == "restored":
+                    swap(host, **options)
+                host.put("etc/influxdb.conf", "today")
+                for name in ("etc/influxdb.conf", "etc/added.ini", "default"):
+                    scripts_write(host, name, "by the script")
+                was_killed = killed_swap(host, at, state=state, **options)
+                swap(host, state=state, **options)
+                assert host.running == {"swapped": NEW, "restored": OLD}[state]
+                assert (os.listdir(host.path("etc")), host.get("etc/influxdb.conf")) == (["influxdb.conf"], "today")
+                assert not os.path.exists(host.path("default"))
+            if not was_killed:
+                break
+
+    def test_a_resumed_upgrade_keeps_an_edit_of_the_placed_file(self, host):
+        host.failing = Once({"started": Killed()})
+        with pytest.raises(Killed):
+            swap(host)
+        host.put("etc/influxdb.conf", "auth on")
+        assert swap(host)["outcome"] == "swapped"
+        assert host.get("etc/influxdb.conf") == "auth on"
+
+    def test_the_copy_of_a_directory_that_has_moved_is_not_used(self, host):
+        os.mkdir(host.path("former"))
+        swap(host, keep=[host.path("former")], files=[])
+        os.rename(host.path("former"), host.path("moved"))
+        assert swap(host, state="restored", keep=[host.path("moved")], files=[])["outcome"] == "restored"
+        assert not os.path.exists(host.path("former"))
+
+    def test_old_metadata_does_not_stay_if_it_did_not_help(self, host):
+        swap(host)
+        host.behaviour[OLD] = CRASHES
+        current = host.get("meta/meta.db")
+        assert swap(host, state="restored")["outcome"] == "failed"
+        assert host.get("meta/meta.db") == current
+
+    def test_a_missed_result_keeps_its_downtime(self, host):
+        host.stop = lambda stop=host.stop: (stop(), host.sleep(90))
+        assert swap(host)["downtime"] == swap(host)["downtime"] == 90
+
+
+class TestFailedScript(object):
+    """If the old package's script fails, the version that is installed serves."""
+
+    def test_the_unpacked_old_version_is_started(self, host):
+        swap(host)
+        host.failing["installed 1.3.9-1"] = FleetError("the script ended with 128")
+        result = swap(host, state="restored", stop_first=True)
+        assert (result["outcome"], host.running) == ("restored", OLD)
+        assert "the script ended with 128. What to do" in result["unconfigured"]
+
+    @pytest.mark.parametrize("stop_first", [False, True])
+    def test_the_new_version_serves_again_with_its_files(self, host, stop_first):
+        swap(host)
+        host.failing["install 1.3.9-1"] = FleetError("the script refused")
+        result = swap(host, state="restored", stop_first=stop_first)
+        assert result["outcome"] == "failed" and "the script refused" in result["error"]
+        assert_new(host)
 
 
 def remove(host, name):
