@@ -35,7 +35,7 @@ options:
   product:
     description: V(other) observes only the listeners, and whether O(url) needs credentials.
     type: str
-    choices: [influxdb, other]
+    choices: [cloudant, couchdb, influxdb, other]
     default: other
   service:
     description: The name of the service.
@@ -46,13 +46,20 @@ options:
     type: str
     required: true
   config:
-    description: The server's configuration.
+    description: The server's configuration file, or for Cloudant Local and CouchDB its directory.
     type: path
   url:
     description: The server's HTTP API as seen from the node itself. Proxies are not used. Required unless O(product=other).
     type: str
   certificate:
     description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+    type: path
+  validate_certs:
+    description: For HTTPS to Cloudant Local or CouchDB, whether to verify the certificate.
+    type: bool
+    default: true
+  ca_path:
+    description: For HTTPS to Cloudant Local or CouchDB, a PEM file of CA certificates on the node. Defaults to the system's.
     type: path
   username:
     description: An administrator, if authentication is enabled.
@@ -80,6 +87,9 @@ options:
       config:
         description: The staged file that will replace O(config), if any.
         type: path
+      defaults:
+        description: For CouchDB, the text of its C(default.ini), in place of O(target.package). A rollback reads it from O(backup_dir).
+        type: str
   announced:
     description: The differences that findings have named, each with C(kind), C(name), and optionally the value C(after).
     type: list
@@ -137,6 +147,10 @@ not_compared:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import (
+    CloudantObserver,
+    CouchdbObserver,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
@@ -148,10 +162,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OBSERVERS = {
+    "cloudant": CloudantObserver,
+    "couchdb": CouchdbObserver,
     "influxdb": InfluxdbObserver,
     "other": Observer,
 }
-TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}}
+TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}, "defaults": {"type": "str"}}
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["predicted", "recorded", "compared"], "required": True},
     "product": {"type": "str", "choices": sorted(OBSERVERS), "default": "other"},
@@ -160,6 +176,8 @@ ARGUMENTS = {
     "config": {"type": "path"},
     "url": {"type": "str"},
     "certificate": {"type": "path"},
+    "validate_certs": {"type": "bool", "default": True},
+    "ca_path": {"type": "path"},
     "username": {"type": "str"},
     "password": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
@@ -172,6 +190,8 @@ REQUIRED = [
     ("state", "predicted", ["target"]),
     ("state", "recorded", ["backup_dir"]),
     ("state", "compared", ["backup_dir"]),
+    ("product", "cloudant", ["url", "config"]),
+    ("product", "couchdb", ["url", "config"]),
     ("product", "influxdb", ["url", "config"]),
 ]
 

@@ -40,7 +40,7 @@ def read_cluster(params, connect):
     found = {"nodes": nodes, "names": names(reached), "versions": _versions(reached)}  # type: Found
     if params["databases"]:
         best = best_observer(reached)
-        found["databases"], unreadable = read_databases(clients[nodes.index(best)])
+        found["databases"], unreadable = read_databases(clients[nodes.index(best)], set(found["names"]) - available(best, reached))
         problems += unreadable + _short_of_copies(found["databases"], available(best, reached))
         problems += _uneven(found["databases"])
         problems += _without_another_copy(found["databases"]) if len(found["names"]) > 1 else []
@@ -217,20 +217,32 @@ def available(observer, reached):
     return set(observer["all_nodes"]) - {node["name"] for node in reached if node["up"]["status"] != "ok"}
 
 
-def read_databases(client):
-    # type: (Any) -> Tuple[List[Found], List[Found]]
-    """Return each database's shards and security, and problems for unreadable ones. Three requests for each database."""
+def read_databases(client, out):
+    # type: (Any, Set[str]) -> Tuple[List[Found], List[Found]]
+    """Return each database's shards and security, and problems for unreadable ones. Three requests for each database.
+
+    A problem names the members that are out of service (out) if their absence explains it.
+    """
     try:
         listed = client.all_dbs()
     except FleetError as error:
-        return [], [_problem("database-unreadable", str(error))]
+        return [], [_problem("database-unreadable", str(error), out if error.facts["reason"] == "node-down" else ())]
     databases, unreadable = [], []  # type: List[Found], List[Found]
     for name in sorted(listed):
         try:
             databases.append(client.unless_deleted(name, lambda database: _read_database(client, database)))
         except FleetError as error:
-            unreadable.append(_problem("database-unreadable", str(error), databases=[name]))
+            unreadable.append(_problem("database-unreadable", str(error), _sole_holders(client, name, out), [name]))
     return [database for database in databases if database], unreadable
+
+
+def _sole_holders(client, name, out):
+    # type: (Any, str, Set[str]) -> Set[str]
+    """Return the members out of service that have all replicas of one of the database's ranges."""
+    try:
+        return {node for copies in client.shards(name).values() if set(copies) <= out for node in copies} if out else set()
+    except FleetError:
+        return set()
 
 
 def _read_database(client, name):

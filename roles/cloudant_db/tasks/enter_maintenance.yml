@@ -28,6 +28,11 @@
   vars:
     __cloudant_db_needs_baseline: "{{ __cloudant_db_server.up is defined and not cloudant_db_unverified }}"
   block:
+    # A node that is already out of service, or already changed, keeps the baseline from before.
+    - name: Record the service
+      ansible.builtin.include_tasks: record_service.yml
+      when: __cloudant_db_server | dbfleet.upgrade.cloudant_db('not_serving', cloudant_db_replaced) | length == 0
+
     - name: Record the baseline
       ansible.builtin.include_tasks: baseline.yml
       when: __cloudant_db_needs_baseline

@@ -19,10 +19,17 @@
   failed_when: false
   when: cloudant_db_node.nodes | length > 1
 
+- name: Predict the service
+  ansible.builtin.include_tasks: predict_service.yml
+  vars:
+    cloudant_db_wanted: "{{ cloudant_db_next }}"
+    cloudant_db_undone_dir: "{{ fleet_state_dir }}/backup/{{ fleet_kept.last.id | default('') }}"
+  when: "'copies' in __cloudant_db_shards"
+
 - name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings + __cloudant_db_configured + (__cloudant_db_maintained | default({}) | dbfleet.upgrade.cloudant_db('of_leaving'))
-      + (__cloudant_db_log | dbfleet.upgrade.cloudant_db('of_checks')) }}"
+      + (__cloudant_db_log | dbfleet.upgrade.cloudant_db('of_checks')) + __cloudant_db_predicted.findings | default([]) }}"
   vars:
     __cloudant_db_configured: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('of_configuration', __cloudant_db_config.files, __cloudant_db_shards,
       cloudant_db_etc_dir) }}"

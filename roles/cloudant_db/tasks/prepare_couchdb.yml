@@ -3,7 +3,7 @@
 - name: Configure the next start in maintenance mode, with formats that both versions read
   dbfleet.upgrade.cloudant_config:
     state: prepared
-    source: "{{ fleet_plan_node.from if cloudant_db_upgrading else fleet_plan_node.to }}"
+    source: "{{ cloudant_db_replaced }}"
     version: "{{ cloudant_db_wanted }}"
     members: "{{ cloudant_db_versions }}"
     etc_dir: "{{ cloudant_db_etc_dir }}"

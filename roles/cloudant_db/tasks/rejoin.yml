@@ -41,6 +41,9 @@
     - cloudant_db_differences | length > 0
     - cloudant_db_upgrading or cloudant_db_differences | rejectattr('id', 'eq', 'views-changed') | length > 0
 
+- name: Compare the service before clients reach it
+  ansible.builtin.include_tasks: compare_service.yml
+
 - name: Wait until the node has caught up
   ansible.builtin.include_tasks: "sync_{{ 'over_http' if cloudant_db_has_node_proxy else 'on_nodes' }}.yml"
   vars:

@@ -47,6 +47,11 @@
       | map('dbfleet.upgrade.cloudant_db', 'unaccepted', cloudant_db_node, fleet_accept) | flatten }}"
   when: cloudant_db_differences | length > 0
 
+- name: Compare the service again, now with its logins and replications
+  ansible.builtin.include_tasks: compare_service.yml
+  vars:
+    cloudant_db_in_service: true
+
 - name: Record the comparison
   ansible.builtin.set_fact:
     cloudant_db_unverified: false

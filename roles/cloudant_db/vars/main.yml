@@ -2,6 +2,7 @@
 cloudant_db_note: "{{ fleet_state_dir }}/maintenance.json"
 cloudant_db_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 cloudant_db_etc_copies: "{{ fleet_state_dir }}/stage/etc"
+cloudant_db_replaced: "{{ fleet_plan_node.from if cloudant_db_wanted == fleet_plan_node.to else fleet_plan_node.to }}"
 cloudant_db_versions: "{{ __cloudant_db_cluster.versions | default({}) | list }}"
 # The version that preflight checks the node for.
 cloudant_db_next: "{{ fleet_target_version if hostvars['localhost'].fleet_run.direction == 'upgrade'
@@ -16,7 +17,8 @@ __cloudant_db_disputed: "{{ __cloudant_db_security_before.differences | default(
   + cloudant_db_node.resume.disputed | default([]) }}"
 # The server's address as seen from its own host. A certificate is issued for the node's name.
 cloudant_db_here: "{{ __cloudant_db_config.files | dbfleet.upgrade.cloudant_db('listens_at') if cloudant_db_flavour == 'couchdb'
-  else {'host': cloudant_db_endpoint.host if cloudant_db_ssl | bool else '127.0.0.1', 'port': cloudant_db_port, 'ssl': cloudant_db_ssl} }}"
+  else {'host': cloudant_db_endpoint.host if cloudant_db_ssl | bool else '127.0.0.1', 'port': cloudant_db_port, 'ssl': cloudant_db_ssl | bool} }}"
+cloudant_db_url: "{{ (cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', '', 0)).url }}"
 # The members' Erlang names, for versions whose API does not report them.
 cloudant_db_names: "{{ __cloudant_db_vm_args.results | dbfleet.upgrade.cloudant_db('erlang_names',
   __cloudant_db_info.files[cloudant_db_note] | dbfleet.upgrade.cloudant_db('read_note')) if __cloudant_db_vm_args is defined else [''] }}"

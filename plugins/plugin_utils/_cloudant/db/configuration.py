@@ -111,5 +111,5 @@ def _local_address(files: Sequence[Facts], section: str) -> str:
 
 def ready(here: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return node_swap's readiness probe. With require_valid_user, only the Server header shows the version."""
-    url = f"http://{connection.address(here['host'])}:{here['port']}/"
+    url = f"{'https' if here.get('ssl') else 'http'}://{connection.address(here['host'])}:{here['port']}/"
     return {"url": url, "field": "version", "header": "Server", "version": version, "timeout": timeout}

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import s
 
 SINGLE = "shard-copy-single"
 IN_MAINTENANCE = "in-maintenance"
-EXPECTED_WHILE_OUT = ("member-down", "member-unreached", "shard-copies-missing", IN_MAINTENANCE)
+EXPECTED_WHILE_OUT = ("member-down", "member-unreached", "shard-copies-missing", "database-unreadable", IN_MAINTENANCE)
 """Problems that are expected while a node is out of service."""
 REMEDIES: Mapping[str, str] = {
     SINGLE: "add replicas, or add shard-copy-single to fleet_accept; these databases are unavailable while their node is down",
@@ -28,6 +28,8 @@ FIX_CLUSTER = "fix the cluster first; with two nodes down it loses its quorum"
 def of_cluster(cluster: Facts, excused: Sequence[str] = ()) -> list[Finding]:
     """Return findings for a result of cloudant_cluster_info. The excused nodes may be out of service."""
     if "problems" not in cluster:
+        if 0 < len(cluster.get("nodes") or ()) <= len(excused):
+            return []
         message = str(cluster.get("msg") or "no cluster member responded").partition(". What to do: ")[0]
         return [finding("cluster-unchecked", "error", message, FIX_CLUSTER)]
     return [
@@ -38,10 +40,12 @@ def of_cluster(cluster: Facts, excused: Sequence[str] = ()) -> list[Finding]:
             REMEDIES.get(one["id"], FIX_CLUSTER),
         )
         for one in cluster["problems"]
-        if not (
-            excused and one["id"] in EXPECTED_WHILE_OUT and set(one["nodes"]) <= {*excused, *_hosts(cluster, excused)}
-        )
+        if not (one["id"] in EXPECTED_WHILE_OUT and _are_excused(one["nodes"], cluster, excused))
     ]
+
+
+def _are_excused(nodes: Sequence[str], cluster: Facts, excused: Sequence[str]) -> bool:
+    return bool(nodes and excused) and set(nodes) <= {*excused, *_hosts(cluster, excused)}
 
 
 def _hosts(cluster: Facts, names: Sequence[str]) -> set[str]:

@@ -1,0 +1,296 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observe a node of CouchDB or Cloudant Local for node_service. Its option config is the configuration directory."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import shutil
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
+    config,
+    defaults,
+    erlang,
+    ini,
+    jobs,
+    live_file,
+    logins,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
+    FORMATS,
+    FORMATS_TEXT,
+    READS_BOTH,
+    release,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import (
+    LOCAL_ALIAS,
+    NODE_PROXY,
+    connect_locally,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer, conceal, digest
+
+try:
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+
+    Settings = Dict[Tuple[str, str], str]
+    Version = Tuple[int, ...]
+    Found = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PUBLIC, FOR_ADMINISTRATORS = ("/", "/_up"), ("/_all_dbs", "/_active_tasks")
+"""The requests made without credentials. Access to each database is compared through its _security."""
+NO_SETTINGS = ("admins", "features", "vendor")
+NETWORK = ("[chttpd]", "[httpd]", "[ssl]", "[prometheus]", "[daemons]", "[chttpd_auth]", "[couch_httpd_auth]", "[admins]")
+"""The sections that decide where the server listens and whom it admits."""
+
+
+def label(name):
+    # type: (Tuple[str, str]) -> str
+    return "[{0}] {1}".format(*name)
+
+
+class CloudantObserver(Observer):
+    """Cloudant Local 1.0 has no configuration API, and an installation writes new ini files. The former settings must be in them."""
+
+    helpers = ("epmd",)
+    variables = "ERL_|COUCHDB_"
+
+    def __init__(self, params, baseline):
+        # type: (Found, Found) -> None
+        super(CloudantObserver, self).__init__(params, baseline)
+        self.etc = params["config"]
+        address = dict(params, host=self.probe.host, port=self.probe.port, ssl=params["url"].startswith("https:"))
+        self.client, self._stranger = connect_locally(address), connect_locally(dict(address, username=None))
+
+    def config_files(self):
+        # type: () -> List[str]
+        return []
+
+    def parts(self):
+        # type: () -> List[Callable[[], Found]]
+        return [self._configuration, self._anonymous, self._jobs]
+
+    def tls_ports(self, observation):
+        # type: (Found) -> List[int]
+        """The plain port does not answer a handshake until the timeout."""
+        port = observation.get("settings", {}).get("[ssl] port", "6984")
+        return [int(port)] if port.isdigit() else []
+
+    def _configuration(self):
+        # type: () -> Found
+        found = ini.effective([live_file.read(path) for path in config.ini_files(self.etc, ("local",))], self.client.api())
+        settings = {name: value for name, value in _labelled(found).items() if name in self.baseline.get("settings", [name])}
+        return {"settings": settings, "administrators": _administrators(found)}
+
+    def _anonymous(self):
+        # type: () -> Found
+        return {"anonymous": {"GET " + path: self._access(path) for path in PUBLIC + FOR_ADMINISTRATORS}}
+
+    def _access(self, path):
+        # type: (str) -> str
+        """In maintenance mode, a request that passes the authorization can still fail."""
+        try:
+            self._stranger.request("GET", path + "?limit=1")
+        except FleetError as error:
+            if "http_status" not in error.facts:
+                raise
+            return rule.REFUSED if error.facts["http_status"] in (401, 403) else rule.ALLOWED
+        return rule.ALLOWED
+
+    def _jobs(self):
+        # type: () -> Found
+        return self._in_service(lambda: jobs.observe(self.client), "jobs", "job_documents")
+
+    def _in_service(self, observe, *kinds):
+        # type: (Callable[[], Found], str) -> Found
+        """A node in maintenance mode may be unable to read databases, so these kinds wait for the comparison in service."""
+        if self.client.up()["status"] == "maintenance_mode":
+            return {kind: self.baseline[kind] for kind in kinds if kind in self.baseline}
+        return native(observe())
+
+    def is_edit(self, difference, after):
+        # type: (rule.Difference, Found) -> bool
+        if difference.kind != "jobs":
+            return False
+        documents = [one["job_documents"].get(difference.name) for one in (self.baseline, after)]
+        return difference.before is None or documents[0] != documents[1]
+
+
+class CouchdbObserver(CloudantObserver):
+    """Besides the kinds, an observation has the version, and as evidence the digests of the configured values and the unsaved keys."""
+
+    def parts(self):
+        # type: () -> List[Callable[[], Found]]
+        return super(CouchdbObserver, self).parts() + [self._logins]
+
+    def config_files(self):
+        # type: () -> List[str]
+        return [os.path.join(self.etc, "vm.args")]
+
+    def _configuration(self):
+        # type: () -> Found
+        version, arguments = self.client.api(), self._arguments()
+        default_ini, texts = self._files()
+        saved = ini.effective([default_ini] + texts, version)
+        self._live = self._reported() if version >= LOCAL_ALIAS else saved
+        found = _described(self._live, default_ini, version)
+        found["settings"].update(erlang.settings(arguments), **self._environment())
+        return dict(
+            found,
+            version=list(version),
+            configured={label(name): digest(value) for name, value in ini.effective(texts, config.LAST_KEY_WINS).items()},
+            unsaved=[label(name) for name in set(saved) | set(self._live) if saved.get(name) != self._live.get(name)],
+        )
+
+    def _reported(self):
+        # type: () -> Settings
+        sections = native(self.client.request("GET", "/_node/_local/_config"))
+        return {(section, key): value for section, keys in sections.items() for key, value in keys.items() if value}
+
+    def _arguments(self):
+        # type: () -> List[str]
+        return erlang.command_line(self.processes[0]["pid"]) if self.processes else []
+
+    def _environment(self):
+        # type: () -> Dict[str, str]
+        """The flags among the variables are part of the arguments."""
+        found = procfs.environment(self.processes[0]["pid"], "ERL_") if self.processes else None
+        return {"environment " + name: value for name, value in (found or {}).items() if name not in erlang.FLAG_VARIABLES}
+
+    def _files(self):
+        # type: () -> Tuple[str, List[str]]
+        """Return default.ini and the other ini files."""
+        paths = erlang.ini_files(self.etc, self._arguments())
+        packaged = [path for path in paths if os.path.basename(path) == "default.ini"]
+        return "".join(live_file.read(path) for path in packaged), [live_file.read(path) for path in paths if path not in packaged]
+
+    def _logins(self):
+        # type: () -> Found
+        """Only a rollback across 3.4 can lock users out, so no other change reads all users."""
+        if self.client.api() < READS_BOTH <= tuple(self.baseline.get("version", ())):
+            return self._in_service(self._unreadable, "logins")
+        return {"logins": {}}
+
+    def _unreadable(self):
+        # type: () -> Found
+        database = self._live.get(("chttpd_auth", "authentication_db"), "_users")
+        return {"logins": dict(native(logins.of_users(self.client, database)), **logins.of_administrators(self._live))}
+
+    def predict(self, now):
+        # type: (Found) -> Found
+        if "settings" not in now:
+            return {}
+        version, target = self.client.api(), release(self.params["target"]["version"])
+        current, texts = self._files()
+        default_ini = self._target_defaults(target < version) or current
+        formats = FORMATS_TEXT if version < READS_BOTH <= target else ""
+        expected = ini.effective([default_ini, formats] + texts, target)
+        found = _described(expected, default_ini, target)
+        found["settings"].update(self._next_runtime(now))
+        found.update(_consequences(now, (self._live, version), (expected, target)))
+        if "jobs" in now:
+            found["jobs"] = jobs.after_restart(now)
+        return dict(found, **(self._unreadable() if target < READS_BOTH <= version else {}))
+
+    def _next_runtime(self, now):
+        # type: (Found) -> Dict[str, str]
+        """Return the arguments and variables of the next start, with pending edits of vm.args."""
+        found = {name: value for name, value in now["settings"].items() if not name.startswith("[")}
+        if self.processes:
+            flags = procfs.environment(self.processes[0]["pid"], "ERL_") or {}
+            found.update(erlang.settings(erlang.next_arguments(live_file.read(self.config_files()[0]), flags)))
+        return found
+
+    def _target_defaults(self, is_rollback):
+        # type: (bool) -> str
+        """Return the target's default.ini, or "" while its package is still in a repository."""
+        target, inside = self.params["target"], os.path.join(self.etc.lstrip("/"), "default.ini")
+        if is_rollback:
+            return live_file.read(os.path.join(self.params["backup_dir"], "files", inside))
+        if target["defaults"] or not target["package"]:
+            return native(target["defaults"] or "")
+        directory = target["package"] + ".unpacked"
+        try:
+            staging.unpack(target["package"], directory)
+            return live_file.read(os.path.join(directory, inside))
+        finally:
+            shutil.rmtree(directory, ignore_errors=True)
+
+    def is_edit(self, difference, after):
+        # type: (rule.Difference, Found) -> bool
+        """The swap undoes what a package does to the ini files, and a start reads nothing else. Any other value is an operator's."""
+        before, now = self.baseline.get("configured", {}), after.get("configured", {})
+        edited = {name for name in set(before) | set(now) if before.get(name) != now.get(name)}.union(after.get("unsaved", ()))
+        if difference.kind == "administrators":
+            return label(("admins", difference.name)) in edited
+        if difference.kind == "settings":
+            return difference.name in edited if difference.name.startswith("[") else self.files_were_edited(after)
+        if difference.kind in ("listeners", "tls", "anonymous"):
+            changed = [one.name for one in rule.differences(self.baseline, after) if one.kind == "settings" and self.is_edit(one, after)]
+            return any(name.startswith(NETWORK) or not name.startswith("[") for name in changed)
+        return super(CouchdbObserver, self).is_edit(difference, after)
+
+
+def _administrators(settings):
+    # type: (Settings) -> Dict[str, str]
+    return {key: rule.ADMINISTRATOR for section, key in settings if section == "admins"}
+
+
+def _labelled(settings):
+    # type: (Settings) -> Dict[str, str]
+    return {
+        label(name): conceal(value) if name[0] == "jwt_keys" else value
+        for name, value in settings.items()
+        if name[0] not in NO_SETTINGS and name[1] != config.FLAG
+    }
+
+
+def _described(settings, default_ini, version):
+    # type: (Settings, str, Version) -> Found
+    """Return settings, defaults and administrators. The former formats are left out, because findings of their own cover them."""
+    ours = [name for name, value in FORMATS if settings.get(name) == value]
+    applying = {name: value for name, value in defaults.applying(default_ini, version, settings).items() if name not in ours}
+    return {
+        "settings": _labelled({name: value for name, value in settings.items() if name not in ours}),
+        "defaults": _labelled(applying),
+        "administrators": _administrators(settings),
+    }
+
+
+def _consequences(now, old, new):
+    # type: (Found, Tuple[Settings, Version], Tuple[Settings, Version]) -> Found
+    """Return the access and the listeners that follow from other settings or another version."""
+    access, ports = dict(now.get("anonymous", {})), dict(now.get("listeners", {}))
+    for path in PUBLIC + FOR_ADMINISTRATORS:
+        if _is_open(path, *old) != _is_open(path, *new):
+            access["GET " + path] = rule.ALLOWED if _is_open(path, *new) else rule.REFUSED
+    address = new[0].get(("chttpd", "bind_address"), "")
+    if address != old[0].get(("chttpd", "bind_address"), ""):
+        ports[listeners.name_of("TCP", new[0].get(("chttpd", "port"), 5984))] = address.replace("any", "0.0.0.0")
+    if old[1] < NODE_PROXY <= new[1]:
+        ports.pop(listeners.name_of("TCP", old[0].get(("httpd", "port"), 5986)), None)
+    return {kind: found for kind, found in (("anonymous", access), ("listeners", ports)) if kind in now}
+
+
+def _is_open(path, settings, version):
+    # type: (str, Settings, Version) -> bool
+    def is_on(key, default=False):
+        # type: (str, bool) -> bool
+        return settings.get(("chttpd", key), str(default).lower()) == "true"
+
+    if is_on("require_valid_user_except_for_up"):
+        return path == "/_up"
+    if is_on("require_valid_user"):
+        return False
+    is_public = path in PUBLIC or (path == "/_all_dbs" and not is_on("admin_only_all_dbs", version >= (3, 0)))
+    return is_public or not _administrators(settings)
