@@ -41,7 +41,7 @@ FUNCTIONS = {
     "_engine.inventory": ("members",),
     "_cloudant.db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
     "_cloudant.db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
-    "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "placed", "ready", "setting"),
+    "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "ready", "setting"),
     "_cloudant.db.detection": ("addresses", "hides_name", "kept", "looked_at", "summary"),
     "_cloudant.db.formats": ("of_format", "of_new_formats", "of_written_formats", "record"),
     "_cloudant.db.health": (
@@ -65,6 +65,7 @@ FUNCTIONS = {
         "counted",
         "former_formats",
         "gone_back",
+        "placed",
         "shares",
         "without_baseline",
     ),

@@ -8,11 +8,17 @@ The tests across 3.4 need Apache's packages of 3.3.1, 3.4.3 and 3.5.2 in DBFLEET
 
 from __future__ import annotations
 
+import base64
+import hmac
+import shlex
 from typing import Any
+from urllib.error import HTTPError
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
-from conftest import Run
-from test_cloudant_db import OK, Cluster, Start, is_whole, package
+from conftest import Run, task
+from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Start, is_whole, noticed_nothing, package
+from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
 
 from dbfleet_lab import genuine
 from dbfleet_lab.couch import Couch
@@ -69,6 +75,89 @@ def logs_in(one: Cluster, name: str) -> bool:
         return False
 
 
+def as_package_script(one: Cluster, script: str) -> None:
+    """Run a script at the end of every installation."""
+    one.sh("db1", f"echo {shlex.quote(script)} > /usr/local/lib/hook")
+    one.sh("db1", "echo 'post-invoke=sh /usr/local/lib/hook' > /etc/dpkg/dpkg.cfg.d/hook")
+
+
+def epmd(one: Cluster) -> str:
+    return one.sh("db1", "ss -Hltn 'sport = 4369' | awk '{print $4}' | sort")
+
+
+def status(one: Cluster, path: str, **headers: str) -> int:
+    """Return the status of a request without a password."""
+    try:
+        with build_opener(ProxyHandler({})).open(Request(f"http://{one.address('db1')}:5984{path}", headers=headers)):
+            return 200
+    except HTTPError as error:
+        return error.code
+
+
+def test_files_and_listeners_are_those_of_today_whatever_a_package_script_does(fleet: Start) -> None:
+    one = start(fleet, OLD)
+    drop_in = "/etc/systemd/system/couchdb.service.d"
+    unit = "printf '[Service]\\nEnvironmentFile=-/etc/default/couchdb\\n'"
+    restart(one, f"mkdir -p {drop_in}; {unit} > {drop_in}/default.conf; systemctl daemon-reload")
+    as_package_script(
+        one,
+        "echo ERL_EPMD_ADDRESS=127.0.0.1 > /etc/default/couchdb; "
+        f"echo \"-kernel inet_dist_use_interface '{{127,0,0,1}}'\" >> {ETC}/vm.args",
+    )
+    before = epmd(one), one.vm_args("db1")
+    assert "0.0.0.0:4369" in before[0]
+    run = upgrade(one, NEW)
+    passed(one, run, NEW)
+    assert (epmd(one), one.vm_args("db1")) == before
+    assert {"settings", "listeners", "anonymous", "administrators", "jobs"} <= set(
+        run.nodes["db1"]["service"]["compared"]
+    )
+    restart(one, "echo '# since' >> vm.args")
+    one.set("db1", "admins", "second", "pw-second")
+    one.set("db1", "chttpd", "require_valid_user", "true")
+    before = epmd(one), one.vm_args("db1")
+    passed(one, roll_back(one), OLD)
+    assert (epmd(one), one.vm_args("db1")) == before
+    assert logs_in(one, "second") and status(one, "/") == 401
+
+
+def test_a_node_with_wider_access_stays_out_of_rotation_until_that_is_accepted(fleet: Start) -> None:
+    one = start(fleet, OLD)
+    as_package_script(one, f"sed -i 's/^; *admin_only_all_dbs = true/admin_only_all_dbs = false/' {ETC}/default.ini")
+    for _attempt in range(2):
+        run = upgrade(one, NEW, fleet_rollback="manual")
+        assert run.code != 0 and "GET /_all_dbs without credentials: refused -> allowed" in run.text
+        assert one.up() == [MAINTENANCE]
+    passed(one, upgrade(one, NEW, fleet_accept=["access-anonymous", "service-changed"]), NEW)
+
+
+@pytest.mark.parametrize("moment", ["install", "Wait until the node has rejoined the cluster", "Verify the cluster"])
+def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start, moment: str) -> None:
+    one = start(fleet, OLD)
+    one.variables.update(fleet_target_version=NEW, fleet_package=package(NEW), fleet_hosts="cloudant_db")
+    for playbook, version, step in (("cloudant_db", NEW, moment), ("rollback", OLD, f"undo_{moment}")):
+        if moment == "install":
+            frozen = frozen_swap(one, step, "db1")
+            run = one.start(playbook=playbook)
+            frozen.wait()
+            run.kill()
+            kill_swap(one, frozen, step, "db1")
+        else:
+            kill_at(one.start(playbook=playbook), task("cloudant_db", moment))
+        wait_for_workers(one)
+        again = one.run(playbook=playbook)
+        passed(one, again, version)
+        assert "settings" in again.nodes["db1"]["service"]["compared"]
+        assert one.sh("db1", f"grep -r ^maintenance_mode {ETC} || true") == ""
+
+
+def test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_to_do(fleet: Start) -> None:
+    one = start(fleet, NEW)
+    restart(one, "mkdir /var/lib/dbfleet; sed -i '/^.admins.$/a timeout = 3600' local.ini")
+    run = upgrade(one, NEW)
+    assert findings(run)["administrator-stray"].endswith(": timeout") and "administrator-stray" in run.text
+
+
 @needs_vendor
 def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start) -> None:
     one = start(fleet, FIRST)
@@ -90,3 +179,54 @@ def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start
         assert [name for name in ("first", "second", "ann", "bob") if not logs_in(one, name)] == []
         assert one.vm_args("db1") == vm_args
     assert one.sh("db1", f"grep -rl 'dbfleet\\|^maintenance_mode' {ETC} || true") == ""
+
+
+def token() -> str:
+    """Return a JSON web token without an expiry."""
+    parts = [b'{"alg":"HS256","typ":"JWT"}', b'{"sub":"ann"}']
+    signed = b".".join(base64.urlsafe_b64encode(part).rstrip(b"=") for part in parts)
+    return (signed + b"." + base64.urlsafe_b64encode(hmac.digest(b"key", signed, "sha256")).rstrip(b"=")).decode()
+
+
+@needs_vendor
+def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> None:
+    one = start(fleet, FIRST)
+    second_address = f"printf '[prometheus]\\nbind_address = 127.0.0.1\\n' >> {ETC}/local.ini"
+    one_address = f"sed -i '/^bind_address = 127/d' {ETC}/local.ini"
+    handlers = "{chttpd_auth, jwt_authentication_handler}, {chttpd_auth, default_authentication_handler}"
+    one.set("db1", "chttpd", "authentication_handlers", handlers)
+    one.set("db1", "jwt_keys", "hmac:_default", base64.b64encode(b"key").decode())
+    restart(one, second_address)
+    assert status(one, "/_session", Authorization=f"Bearer {token()}") == 200
+    found = findings(upgrade(one, LAST, "--check"))
+    assert "more than one bind_address" in found["package-script-fails"]
+    assert '[jwt_auth] required_claims: "" -> exp' in found["defaults-differ"]
+    assert "[chttpd_auth_lockout] mode: off -> enforce" in found["defaults-differ"]
+
+    one.sh("db1", one_address)
+    one.set("db1", "jwt_auth", "required_claims", "alg")
+    passed(one, upgrade(one, LAST), LAST)
+    assert status(one, "/_session", Authorization=f"Bearer {token()}") == 200
+
+    one.set("db1", "chttpd_auth", "pbkdf2_prf", "sha256")
+    one.set("db1", "admins", "second", "pw-second")
+    sign_up(one, "ann")
+    one.sh("db1", second_address)
+    refused = roll_back(one)
+    found = findings(refused)
+    assert refused.code != 0 and one.versions() == [LAST] and "package-script-fails" in found
+    assert '"ann"' in found["logins-lost"] and '"second"' in found["logins-lost"]
+    assert found["settings-unsupported"].endswith(": [chttpd_auth] pbkdf2_prf")
+
+
+@needs_vendor
+def test_users_log_in_on_every_node_of_a_mixed_cluster(fleet: Start) -> None:
+    three = start(fleet, FIRST, nodes=3)
+    with three.load() as load:
+        run = upgrade(three, LAST, "--limit", "db1")
+        assert run.code == 0, run.text[-6000:]
+        sign_up(three, "ann")
+        assert Couch(three.address("db2"), ("ann", "pw-ann")).get("_session")["userCtx"]["name"] == "ann"
+        passed(three, roll_back(three, "--limit", "db1"), FIRST)
+    assert logs_in(three, "ann")
+    noticed_nothing(load, three.couches())

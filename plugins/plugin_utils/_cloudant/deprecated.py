@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline, marked
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.formats import is_unreadable, record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import configuration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
@@ -50,3 +53,15 @@ def reading(node: NodeInfo, file: str, copy: str) -> list[str]:
 def former_formats(former: str, target: str) -> str:
     """Return the ini text that keeps the target's files readable by the old version, or "" if none is needed."""
     return "".join(f"[{section}]\n{key} = false\n" for section, key in marked.FORMATS if is_unreadable(former, target))
+
+
+def own_files(paths: Sequence[str], etc: str) -> list[str]:
+    """Return the user's files: neither packaged defaults nor leftovers of dpkg and rpm."""
+    relative = [(path, path[len(etc.rstrip("/")) + 1 :]) for path in paths]
+    return sorted(path for path, name in relative if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE))
+
+
+def placed(paths: Sequence[str], etc: str, copies: str) -> list[dict[str, str]]:
+    """Return the files that node_swap restores after the installation."""
+    directory = etc.rstrip("/")
+    return [{"src": f"{copies}{path[len(directory) :]}", "dest": path} for path in own_files(paths, etc)]

@@ -20,17 +20,3 @@
   register: __cloudant_db_debconf
   diff: false
   when: fleet_node.package_manager != 'rpm'
-
-- name: Remove the staged configuration of an earlier attempt
-  ansible.builtin.file:
-    path: "{{ cloudant_db_etc_copies }}"
-    state: absent
-  when: cloudant_db_upgrading and not __cloudant_db_begun.stat.exists
-
-# The package may replace these files, so the swap restores them before the first start.
-- name: Stage the configuration
-  dbfleet.upgrade.node_copies:
-    paths: ["{{ cloudant_db_etc_dir }}"]
-    dest: "{{ cloudant_db_etc_copies }}"
-  register: __cloudant_db_etc_copied
-  when: cloudant_db_upgrading

@@ -37,7 +37,9 @@
 
     - name: Report the failure and the node's state
       ansible.builtin.fail:
-        msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ '' if cloudant_db_serves else cloudant_db_standing[cloudant_db_flavour] }}"
+        msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ '' if cloudant_db_serves else cloudant_db_standing[__cloudant_db_left] }}"
+      vars:
+        __cloudant_db_left: "{{ cloudant_db_flavour if cloudant_db_flavour == 'cloudant' or __cloudant_db_server.up is defined else 'down' }}"
 
   always:
     - name: Restore the debconf answer

@@ -32,6 +32,7 @@
         state_dir: "{{ fleet_state_dir }}"
         service: "{{ cloudant_db_service }}"
         rollback_package: "{{ __cloudant_db_old | dbfleet.upgrade.fleet('swap_package') }}"
+        preserve: "{{ cloudant_db_preserved }}"
         stop_first: true
         ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.to, cloudant_db_ready_timeout) }}"
         rollback_ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.from, cloudant_db_ready_timeout) }}"

@@ -13,6 +13,5 @@
 - name: Run the installation in check mode
   ansible.builtin.include_tasks: swap.yml
   vars:
-    cloudant_db_files: []
     cloudant_db_is_trial: true
   when: not cloudant_db_node.resume

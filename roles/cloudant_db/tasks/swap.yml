@@ -1,5 +1,4 @@
 ---
-# cloudant_db_files are restored before the first start.
 - name: Install the version
   dbfleet.upgrade.node_swap:
     id: "{{ fleet_plan_node.backup_id }}"
@@ -8,7 +7,7 @@
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"
     rollback_package: "{{ (fleet_old_package | dbfleet.upgrade.fleet('swap_package')) if fleet_old_package else omit }}"
     displaced: "{{ fleet_displaced_packages }}"
-    files: "{{ cloudant_db_files }}"
+    preserve: "{{ cloudant_db_preserved }}"
     stop_first: true
     ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.to, cloudant_db_ready_timeout) }}"
     rollback_ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.from, cloudant_db_ready_timeout) }}"

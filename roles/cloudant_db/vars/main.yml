@@ -1,7 +1,8 @@
 ---
 cloudant_db_note: "{{ fleet_state_dir }}/maintenance.json"
 cloudant_db_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
-cloudant_db_etc_copies: "{{ fleet_state_dir }}/stage/etc"
+# From 3.2.2, the Debian package adds an environment file that binds epmd to loopback.
+cloudant_db_preserved: "{{ __cloudant_db_prepared.preserve | default([]) + ['/etc/default/' ~ cloudant_db_package] }}"
 cloudant_db_replaced: "{{ fleet_plan_node.from if cloudant_db_wanted == fleet_plan_node.to else fleet_plan_node.to }}"
 cloudant_db_versions: "{{ __cloudant_db_cluster.versions | default({}) | list }}"
 # The version that preflight checks the node for.
@@ -28,6 +29,9 @@ cloudant_db_servers: "{{ [cloudant_db_server, inventory_hostname, cloudant_db_en
 cloudant_db_standing:
   couchdb: >-
     The node stays in maintenance mode: it serves no clients, and internal replication continues. Fix the cause and run again, or run
+    dbfleet.upgrade.recover.
+  down: >-
+    The node is out of service. Its server may be stopped, and starts in maintenance mode. Fix the cause and run again, or run
     dbfleet.upgrade.recover.
   cloudant: >-
     The node stays out of service and keeps its data. Cloudant Local has no rollback. Fix the cause and run again to resume, or run

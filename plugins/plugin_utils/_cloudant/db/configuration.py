@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read and check a node's ini files, and select the files that survive an upgrade."""
+"""Read and check a node's ini files."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import PACKAGED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.detection import PORT, DbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
@@ -79,18 +79,6 @@ def of_defaults(result: Facts, etc: str) -> list[Finding]:
             "move your settings to local.ini or local.d; the backup keeps the old file",
         )
     ]
-
-
-def own_files(paths: Sequence[str], etc: str) -> list[str]:
-    """Return the user's files: neither packaged defaults nor leftovers of dpkg and rpm."""
-    relative = [(path, path[len(etc.rstrip("/")) + 1 :]) for path in paths]
-    return sorted(path for path, name in relative if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE))
-
-
-def placed(paths: Sequence[str], etc: str, copies: str) -> list[dict[str, str]]:
-    """Return the files that node_swap restores after the installation."""
-    directory = etc.rstrip("/")
-    return [{"src": f"{copies}{path[len(directory) :]}", "dest": path} for path in own_files(paths, etc)]
 
 
 def listens_at(files: Sequence[Facts]) -> dict[str, Any]:

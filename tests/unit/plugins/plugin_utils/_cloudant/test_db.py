@@ -256,7 +256,7 @@ def test_changed_security_is_reported_and_new_databases_are_not_a_loss() -> None
 def test_custom_settings_are_carried_over_but_defaults_are_not() -> None:
     paths = [f"{ETC}/{name}" for name in ("vm.args", "local.ini", "local.d/10-a.ini", "default.ini", "default.d/x.ini")]
     paths += [f"{ETC}/local.ini.dpkg-dist", f"{ETC}/vm.args.dpkg-old"]
-    assert configuration.placed(paths, f"{ETC}/", "/stage") == [
+    assert deprecated.placed(paths, f"{ETC}/", "/stage") == [
         {"src": "/stage/local.d/10-a.ini", "dest": f"{ETC}/local.d/10-a.ini"},
         {"src": "/stage/local.ini", "dest": f"{ETC}/local.ini"},
         {"src": "/stage/vm.args", "dest": f"{ETC}/vm.args"},
