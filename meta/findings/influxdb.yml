@@ -29,6 +29,10 @@ config-backup-address:
   severity: warning
   meaning: From 1.3, port 8088 listens on 127.0.0.1 by default.
   action: For remote backups, set `bind-address = ":8088"` behind a firewall. The port has no authentication.
+config-carried:
+  severity: info
+  meaning: Settings were changed since the upgrade. The rollback keeps them in effect.
+  action: Check that you still want them.
 config-dropped:
   severity: warning
   meaning: The target no longer reads settings that you changed.
@@ -45,6 +49,18 @@ config-max-row-limit:
   severity: [info, warning]
   meaning: "`max-row-limit` truncates query results. The old default is dropped (info), and any other value is kept (warning)."
   action: Set the limit that you want, or 0 for none.
+config-moved:
+  severity: error
+  meaning: The metadata directory has moved since the upgrade, and the rollback is to 0.10 or 0.11.
+  action: Move it back.
+config-reverted:
+  severity: blocker
+  meaning: A rollback by an earlier release of the collection undid settings. It is a warning unless they concern authentication, TLS or addresses.
+  action: Set them again from the copy that the finding names, or remove that copy.
+config-rollback:
+  severity: blocker
+  meaning: The version to roll back to does not read settings or environment variables that are in effect.
+  action: Remove them, or accept the finding.
 config-unknown:
   severity: warning
   meaning: The running version ignores some keys, so they are not carried over.

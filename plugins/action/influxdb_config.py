@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import json
 import shlex
 from collections.abc import Sequence
 from typing import Any
@@ -19,12 +20,17 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.config import Merge, merge
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.config_rollback import carry_back
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import decode, mask
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 ARGUMENTS: dict[str, Any] = {
     "path": {"type": "str", "default": "/etc/influxdb/influxdb.conf"},
     "program": {"type": "str", "default": "/usr/bin/influxd"},
-    "packaged": {"type": "str", "required": True},
+    "direction": {"type": "str", "choices": ["upgrade", "rollback"], "default": "upgrade"},
+    "method": {"type": "str", "choices": ["merge", "keep"], "default": "merge"},
+    "packaged": {"type": "str"},
+    "backup_dir": {"type": "str"},
     "from_version": {"type": "str", "required": True},
     "to_version": {"type": "str", "required": True},
     "environment": {"type": "dict", "default": {}},
@@ -53,6 +59,14 @@ def command(argv: Sequence[str], quiet: bool = False) -> str:
     return shlex.join(["env", "-i", *map("=".join, variables.items()), *argv]) + (" 2>&1 >/dev/null" if quiet else "")
 
 
+def _common(content: bytes, announced: Sequence[str]) -> dict[str, Any]:
+    names = dict.fromkeys(announced)
+    return {
+        "sha256": hashlib.sha256(content).hexdigest(),
+        "announced": [{"kind": "settings", "name": name} for name in names],
+    }
+
+
 class ActionModule(ActionBase):
     """See plugins/modules/influxdb_config.py for the documentation."""
 
@@ -61,15 +75,20 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the documented result; a FleetError becomes the failure of the task."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        _validation, options = self.validate_argument_spec(argument_spec=ARGUMENTS)
+        is_rollback = self._task.args.get("direction") == "rollback"
+        needed = "backup_dir" if is_rollback else "packaged"
+        _validation, options = self.validate_argument_spec(
+            argument_spec={**ARGUMENTS, needed: {"type": "str", "required": True}}
+        )
         try:
-            result.update(self._merge(options, task_vars or {}))
+            result.update((self._carry_back if is_rollback else self._merge)(options, task_vars or {}))
         except FleetError as error:
             raise AnsibleActionFail(str(error)) from error
         return result
 
     def _merge(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        old = self._read(options["path"], task_vars)
+        content = self._read(options["path"], task_vars)
+        old = decode(content)
         defaults = self._run_config(
             options["program"],
             "/dev/null",
@@ -83,6 +102,7 @@ class ActionModule(ActionBase):
             options["from_version"],
             options["to_version"],
             options["environment"],
+            keep=options["method"] == "keep",
         )
         self._run_config(
             options["program"],
@@ -91,17 +111,58 @@ class ActionModule(ActionBase):
             "fix this error and check that the service starts",
             quiet=True,
         )
-        changed = bool(options["dest"]) and self._write(options["dest"], merged.text, task_vars)
+        changed = self._stage(options["dest"], merged.text, options["path"] if merged.is_kept else "", task_vars)
         return {
+            **_common(content, merged.announced),
             "changed": changed,
             "candidate": self._candidate(options, merged, changed) if options["dest"] else None,
-            "diff": self._diff(options, old, merged),
+            "diff": self._diff(options, old, merged.text),
             "carried": merged.carried,
             "renamed": merged.renamed,
             "dropped": merged.dropped,
             "unchanged_defaults_that_change": merged.unchanged_defaults_that_change,
             "findings": merged.findings,
         }
+
+    def _carry_back(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
+        """The file stays if the old version can read it, unless it is still what the upgrade placed."""
+        path, swap = options["path"], f"{options['backup_dir']}/swap"
+        content, before = self._read(path, task_vars), json.loads(self._read(f"{swap}/before.json", task_vars))
+        entry = next((one for one in before["files"] if one["existed"]), None)
+        copy = f"{swap}/{entry['copy']}" if entry else path
+        current, saved = decode(content), decode(self._read(copy, task_vars))
+        printed = self._low_level_execute_command(command([options["program"], "config", "-config", "/dev/null"]))
+        defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
+        is_placed = (
+            hashlib.sha256(content).hexdigest()
+            in json.loads(self._read(f"{swap}/placed.json", task_vars, b"{}")).values()
+        )
+        versions = options["from_version"], options["to_version"]
+        carried = carry_back(current, saved, defaults, *versions, options["environment"], is_placed)
+        if release(options["to_version"]) >= (1, 0) and not is_placed and (carried.edits or before.get("tracks_edits")):
+            text, link = current, path
+        else:
+            text, link = (carried.text, "") if carried.edits else (saved, copy)
+        return {
+            **_common(content, carried.announced),
+            **{key: [] for key in ("renamed", "dropped", "unchanged_defaults_that_change")},
+            "changed": self._stage(options["dest"], text, link, task_vars),
+            "diff": self._diff(options, current, text),
+            "carried": [{"key": name, "value": None} for name in carried.edits],
+            "findings": carried.findings,
+        }
+
+    def _stage(self, dest: str | None, text: str, link: str, task_vars: dict[str, Any]) -> bool:
+        """Stage a file that exists on the node as a link: that keeps its bytes, and follows a later edit."""
+        if not dest or (link and self._task.check_mode):
+            return False
+        if not link:
+            return self._write(dest, text, task_vars)
+        arguments = {"src": link, "dest": dest, "state": "link", "force": True, "follow": False}
+        result = self._execute_module(module_name="ansible.legacy.file", module_args=arguments, task_vars=task_vars)
+        if result.get("failed"):
+            raise FleetError(f"{dest} cannot be written: {result.get('msg')}")
+        return bool(result["changed"])
 
     def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
         """Apply the deprecated option validate_with, unless check mode left the file unwritten."""
@@ -115,13 +176,13 @@ class ActionModule(ActionBase):
         return {"dest": dest, "sha256": hashlib.sha256(merged.text.encode()).hexdigest(), "validated": validated}
 
     @staticmethod
-    def _diff(options: dict[str, Any], old: str, merged: Merge) -> dict[str, str]:
+    def _diff(options: dict[str, Any], old: str, new: str) -> dict[str, str]:
         header = options["dest"] or f"{options['path']} for {options['to_version']}"
         return {
             "before_header": options["path"],
             "before": mask(old),
             "after_header": header,
-            "after": mask(merged.text),
+            "after": mask(new),
         }
 
     def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
@@ -132,18 +193,18 @@ class ActionModule(ActionBase):
             raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)
         return str(done["stdout"])
 
-    def _read(self, path: str, task_vars: dict[str, Any]) -> str:
-        """Read a file on the node, also in check mode."""
+    def _read(self, path: str, task_vars: dict[str, Any], default: bytes = b"") -> bytes:
+        """Read a file on the node, also in check mode. With a default, it may be missing."""
         result = self._execute_module(
             module_name="ansible.legacy.slurp", module_args={"src": path}, task_vars=task_vars
         )
-        if result.get("failed"):
+        if result.get("failed") and not default:
             raise FleetError(
                 f"{path} cannot be read: {result.get('msg') or result.get('module_stderr')}",
                 "a readable InfluxDB configuration",
                 "set influxdb_config_path (module option: path), or use become: true",
             )
-        return decode(base64.b64decode(result["content"]))
+        return base64.b64decode(result["content"]) if "content" in result else default
 
     def _write(self, path: str, text: str, task_vars: dict[str, Any]) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""

@@ -37,16 +37,32 @@ options:
       - If the new package is already installed, use a copy of the old binary.
     type: str
     default: /usr/bin/influxd
-  packaged:
-    description: The text of the configuration in the package of the new version.
+  direction:
+    description:
+      - V(rollback) returns the configuration for the older O(to_version), with the settings that were made since the upgrade. Those that
+        it does not read are reported in RV(findings).
     type: str
-    required: true
+    choices: [upgrade, rollback]
+    default: upgrade
+  method:
+    description:
+      - With V(keep), a file of 1.0 or later is not merged if the new version reads it with the same effect. O(dest) is then a symbolic
+        link to it.
+    type: str
+    choices: [merge, keep]
+    default: merge
+  packaged:
+    description: The text of the configuration in the package of the new version. Required with O(direction=upgrade).
+    type: str
+  backup_dir:
+    description: The directory of the upgrade, C(backup/ID) below the state directory. Required with O(direction=rollback).
+    type: str
   from_version:
     description: The version of O(program), for example V(1.3.9).
     type: str
     required: true
   to_version:
-    description: The version of O(packaged), V(1.0.0) or later.
+    description: The version of O(packaged), V(1.0.0) or later; or the one to roll back to.
     type: str
     required: true
   environment:
@@ -107,10 +123,19 @@ diff:
   description: The node's configuration (before) and the merged one (after), without secrets.
   type: dict
   returned: always
+sha256:
+  description: The SHA-256 of O(path), for C(replaces) of M(dbfleet.upgrade.node_swap).
+  type: str
+  returned: success
+announced:
+  description: The settings that are renamed, dropped or added, for M(dbfleet.upgrade.node_service).
+  type: list
+  elements: dict
+  returned: success
 candidate:
   description: Deprecated. The merged file on the node. Null without O(dest).
   type: dict
-  returned: success
+  returned: with O(direction=upgrade)
   contains:
     dest:
       description: Path of the file.

@@ -59,7 +59,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 node:
-  description: The node, as M(dbfleet.upgrade.node_info) returns it. The variables of the service are those that begin with C(INFLUXDB_).
+  description:
+    - The node, as M(dbfleet.upgrade.node_info) returns it. The variables of the service are those that begin with C(INFLUXDB_).
+    - C(reverted) lists the settings that a rollback by an earlier release of the collection undid.
   type: dict
   returned: always
 files:
@@ -81,6 +83,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reverted import reverted_settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
 try:
@@ -93,6 +96,7 @@ def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Return the result of the module."""
     seen = node.look(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
+    seen["node"]["reverted"] = reverted_settings(options["state_dir"])
     return {"changed": False, "node": seen["node"], "files": seen["files"], "folders": scan_directories(options, seen["node"]["service"])}
 
 

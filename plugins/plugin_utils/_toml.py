@@ -144,6 +144,13 @@ class TomlEditor:
         """Set one value, given as TOML text. A missing section is created."""
         self._put(self._open(section, f"[{section}]"), key, value)
 
+    def remove(self, section: str, key: str) -> None:
+        """Remove one value."""
+        for table in self._active(section):
+            for at, length, name in reversed(self._values(table)):
+                if name == key.lower():
+                    del self._lines[at : at + length]
+
     def replace_array(self, name: str, entries: Sequence[Mapping[str, str]]) -> None:
         """Replace the tables of an array with entries."""
         header = f"[[{name}]]"

@@ -78,8 +78,8 @@ def parse(configured, default):
     # type: (str, str) -> Dict[str, Dict[str, str]]
     """Return settings and defaults by name, given the output of influxd config for each. Disabled inputs are left out."""
     found = {"settings": {}, "defaults": {}}  # type: Dict[str, Dict[str, str]]
-    defaults, counts = dict(_tables(default)), dict.fromkeys(INPUTS, 0)
-    for section, values in _tables(configured):
+    defaults, counts = dict(tables(default)), dict.fromkeys(INPUTS, 0)
+    for section, values in tables(configured):
         prefix = "[{0}] ".format(section) if section else ""
         standard = defaults.get(section, {})
         if section in INPUTS:
@@ -92,17 +92,17 @@ def parse(configured, default):
     return found
 
 
-def _tables(text):
+def tables(text):
     # type: (str) -> Any
     """Parse the regular TOML that influxd prints: one line for each value."""
-    tables = [("", {})]  # type: Any
+    found = [("", {})]  # type: Any
     for line in text.splitlines():
         header, value = _HEADER.match(line), _VALUE.match(line)
         if header:
-            tables.append((header.group(1).lower(), {}))
+            found.append((header.group(1).lower(), {}))
         elif value:
-            tables[-1][1][value.group(1).lower()] = re.sub(r'^"(.*)"$', r"\1", value.group(2))
-    return tables
+            found[-1][1][value.group(1).lower()] = re.sub(r'^"(.*)"$', r"\1", value.group(2))
+    return found
 
 
 def apply_diagnostics(settings, rows):

@@ -136,7 +136,7 @@ class Context(object):
         given = [spec.dest for spec in self.request.rollback_files]
         dests = [entry["dest"] for entry in self.copies.before().get("files", []) if entry["dest"] not in given]
         preserved = tuple(os.path.join(path, "") for path in self.request.preserve) if self.copies.served() else ()
-        placed = [spec.dest for spec in self.request.files if self.is_placed(spec)]
+        placed = [spec.dest for spec in self.request.files if not self.copies.tracks_edits() and self.is_placed(spec)]
         unedited = [dest for dest in dests if dest in placed or not self.copies.was_edited(dest)]
         return [dest for dest in unedited if not os.path.join(dest, "").startswith(preserved)]
 

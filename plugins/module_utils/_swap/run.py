@@ -148,6 +148,8 @@ class Call(object):
         record["notes"].append(_resume_note(former))
         if not observed.state.running:
             record["stopped_at"] = former.get("stopped_at")
+        elif former.get("stopped_at") is not None:  # unknown if it came up without the swap
+            record["downtime"] = former["downtime"] or None
 
     def _is_done(self, observed, record):
         # type: (Observation, Dict[str, Any]) -> bool

@@ -55,6 +55,10 @@ class Merge:
     unchanged_defaults_that_change: list[ReportEntry]
     """{key, old, new, release, consequence}: unset settings whose default changes."""
     findings: list[Finding]
+    announced: list[str]
+    """The settings that the merge renames, drops or adds."""
+    is_kept: bool = False
+    """The text is the user's own, because the new version reads it with the same effect."""
 
 
 def where(place: Place, entry: int | None = None) -> str:
@@ -72,28 +76,35 @@ def merge(
     from_version: str,
     to_version: str,
     environment: Mapping[str, str] | None = None,
+    keep: bool = False,
 ) -> Merge:
     """Merge the user's file (old_text) into the packaged file of 1.0 or later (new_text). The merge is idempotent.
 
     old_defaults_text is the output of the old "influxd config -config /dev/null". environment holds the service's variables.
+    With keep, a file that needs no edit is returned as it is.
     """
     target = release(to_version)
     if target < (1, 0):
         raise FleetError(
             f"Cannot merge a configuration for {to_version}", "1.0 or a later version", "choose another target"
         )
-    return _Merger(
-        old=_Config(parse(old_text.removeprefix(MARK), "The configuration")),
-        defaults=_Config(parse(old_defaults_text, 'The output of the old "influxd config"')),
-        new=_Config(parse(new_text, "The packaged configuration of the new version")),
-        sheet=TomlEditor(new_text),
-        source=release(from_version),
-        target=target,
-        environment=environment or {},
-    ).run()
+
+    def merger(text: str) -> _Merger:
+        return _Merger(
+            old=Config(parse(old_text.removeprefix(MARK), "The configuration")),
+            defaults=Config(parse(old_defaults_text, 'The output of the old "influxd config"')),
+            new=Config(parse(text, "The packaged configuration of the new version")),
+            sheet=TomlEditor(text),
+            source=release(from_version),
+            target=target,
+            environment=environment or {},
+        )
+
+    kept = merger(old_text.removeprefix(MARK)).keep(old_text) if keep and release(from_version) >= (1, 0) else None
+    return kept or merger(new_text).run()
 
 
-class _Config:
+class Config:
     """A parsed configuration: values by section and key, and the entries of the listeners."""
 
     def __init__(self, document: Mapping[str, Any]) -> None:
@@ -124,9 +135,9 @@ def _flat(section: str, table: Mapping[str, Any]) -> Iterator[tuple[Place, Any]]
 
 @dataclass
 class _Merger:
-    old: _Config
-    defaults: _Config
-    new: _Config
+    old: Config
+    defaults: Config
+    new: Config
     sheet: TomlEditor
     source: Release
     target: Release
@@ -137,20 +148,54 @@ class _Merger:
     dropped: list[ReportEntry] = field(default_factory=list)
 
     def run(self) -> Merge:
+        self._choose(with_defaults=False)
+        self._write()
+        text = str(self.sheet)
+        self._verify(text)
+        lists = self._carried(), self._renamed(), self.dropped, self._changes()
+        return Merge(text, *lists, list(self._findings()), self._announced())
+
+    def keep(self, text: str) -> Merge | None:
+        """Return the result for an untouched file, or None if a value must be added, moved, or kept from taking effect."""
+        self._choose(with_defaults=True)
+        places = [
+            *self.old.values,
+            *((name, key) for name, entries in self.old.entries.items() for one in entries for key in one),
+        ]
+        awakens = any(
+            not self._is_read(place) and (row := keys.find(place)) and row.read_by(self.target) for place in places
+        )
+        if awakens or self._added() or self._renamed():
+            return None
+        self.dropped = [one for one in self.dropped if one["release"]]
+        return Merge(
+            text, [], [], self.dropped, self._changes(), list(self._findings()), self._announced(), is_kept=True
+        )
+
+    def _choose(self, with_defaults: bool) -> None:
         self._carry_environment()
         self._carry_top_bind_address()
         for place, value in self.old.values.items():
             new_key = self._target_key(place, value)
-            if new_key and (new_key in keys.PATHS or not self._is_default(place, value)):
+            if new_key and (with_defaults or new_key in keys.PATHS or not self._is_default(place, value)):
                 self.chosen[new_key] = place, value
         for name in keys.LISTENERS:
             self._listener(name, self.old.entries.get(name, []))
         self._keep_ports_closed()
         self._keep_reporting_off()
-        self._write()
-        text = str(self.sheet)
-        self._verify(text)
-        return Merge(text, self._carried(), self._renamed(), self.dropped, self._changes(), list(self._findings()))
+
+    def _added(self) -> list[Place]:
+        """Return the settings whose value is not from the user's file."""
+        return [
+            place
+            for place, (source, value) in self.chosen.items()
+            if unwrap(self.old.values.get(source)) != unwrap(value)
+        ]
+
+    def _announced(self) -> list[str]:
+        moved = [one[side] for one in self._renamed() for side in ("from", "to")]
+        added = [where(place) for place in self._added() if place not in keys.PATHS]
+        return [*moved, *added, *(one["key"] for one in self.dropped)]
 
     def _carry_environment(self) -> None:
         """Carry over environment variables of renamed keys, because the new version ignores their old names."""
@@ -257,7 +302,7 @@ class _Merger:
 
     def _verify(self, text: str) -> None:
         """Parse the result and fail if a value could not be written."""
-        result = _Config(parse(text, "The merged configuration"))
+        result = Config(parse(text, "The merged configuration"))
         lost = [
             where(place)
             for place, (_spelling, value) in self.chosen.items()
@@ -366,7 +411,7 @@ class _Merger:
         gone = [one for one in self.dropped if one["release"] and not one["default"]]
         if gone:
             reasons = "; ".join(f"{one['key']} (from {one['release']}: {one['reason']})" for one in gone)
-            message = f"These settings are no longer read and are dropped: {reasons}"
+            message = f"These settings are no longer read: {reasons}"
             yield finding("config-dropped", "warning", message, "check that you do not depend on them")
         never = [one for one in self.dropped if not one["release"]]
         if never:

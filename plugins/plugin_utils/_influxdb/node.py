@@ -98,7 +98,7 @@ def asked(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, 
         "peers": files["peers"],
     }
     node["trap"] = {} if server else _installed_over_raft(node, old)
-    if server or node["trap"]:
+    if (server and not node["resume"]) or node["trap"]:  # an interrupted change is planned from its source
         node["version"] = server["version"] if server else old
     if shards and shards.get("formats"):
         node["shards"] = {

@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.indexes import index_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.rollback import reverted_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
@@ -54,7 +55,9 @@ def preflight(node: InfluxNode, target: str, offer: Facts, merged: Facts, rollba
     if parse(node["version"]) is None:  # the planner refuses an unknown version
         return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
     if same(node["version"], target):
-        return _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target)
+        return (
+            _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target) + reverted_findings(node)
+        )
     known: InfluxNode = {**node, "rollback": _rollback_source(node, rollback_package)}
     if "findings" in merged:
         known["config_findings"] = merged["findings"]
@@ -68,6 +71,7 @@ def preflight(node: InfluxNode, target: str, offer: Facts, merged: Facts, rollba
         *_restart_findings(node),
         *_without_symptoms(check(known, target)),
         *index_findings(node, target),
+        *reverted_findings(node),
     ]
 
 

@@ -31,6 +31,7 @@ class InfluxNode(Server, total=False):
     meta_db: bool
     peers: list[str]  # the members of a 0.10 or 0.11 cluster
     trap: dict[str, str]  # installed and swap, if a newer version was installed over raft.db
+    reverted: list[Facts]  # the settings that a rollback by an earlier release undid
     backup_kind: str
     convert_shards: bool
     # Only during preflight:

@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
@@ -15,18 +17,22 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
+
+GUARDS_ACCESS = re.compile(r"auth|https|secret|bind", re.IGNORECASE)
 
 
 def kept(node: InfluxNode, restores: bool = False) -> Recovery:
     """Return the changes that a rollback or recovery can undo.
 
-    A rollback that failed its verification can be repeated to restore the snapshot.
+    Repeating a rollback that was not verified verifies it, or restores the snapshot. It does not undo the upgrade before.
     """
     found = recovery(node, SWAP_ID)
-    change = _unverified(node) if restores and not found["unfinished"] else {}
+    change = {} if found["unfinished"] else _unverified(node)
     if change and same(change["source"], node["version"]):
-        found["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
+        found["last"] = None
+        if restores:
+            found["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
     return found
 
 
@@ -43,6 +49,30 @@ def unproved(node: InfluxNode, direction: str, restores: bool = False) -> dict[s
 def _unverified(node: InfluxNode) -> dict[str, Any]:
     changes = ({**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"])))
     return next(changes, {})
+
+
+def reverted_findings(node: InfluxNode) -> list[Finding]:
+    """Return a finding for the settings that a rollback by an earlier release undid. What a merge adds is not the operator's."""
+    lost = {
+        one["key"] if one["section"] == "environment" else f"[{one['section']}] {one['key']}": one["copy"]
+        for one in node.get("reverted", ())
+        if one["section"] == "environment" or _is_operators((one["section"], one["key"]), node["version"])
+    }
+    if not lost:
+        return []
+    return [
+        finding(
+            "config-reverted",
+            "blocker" if any(GUARDS_ACCESS.search(name) for name in lost) else "warning",
+            f"An earlier rollback undid settings that had been made after the upgrade: {', '.join(lost)}",
+            f"set them again from {', '.join(sorted(set(lost.values())))} and restart the service, or remove that copy",
+        )
+    ]
+
+
+def _is_operators(place: keys.Place, version: str) -> bool:
+    row = keys.find(place)
+    return bool(row and parse(version) and row.read_by(release(version)) and place[0] not in ("", "ifql"))
 
 
 def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding]:

@@ -30,6 +30,7 @@ def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSu
         "package": package_facts(package),
         "cluster": cluster,
         "rank": rank,
+        "stages_rollback": bool(node["settings"]),
         "state_dir_free": node["disk"]["state_dir"]["free"],
         "disk_needed": disk_needed(node, package),
     }

@@ -22,6 +22,13 @@ argument_specs:
         description: Path of the configuration on the node. By default it is detected from the process or the service.
         type: str
         default: ""
+      influxdb_config_method:
+        description:
+          - V(keep) leaves the configuration file untouched if the new version reads it with the same effect, and otherwise merges it.
+          - V(merge) always copies its settings into the new package's file.
+        type: str
+        choices: [keep, merge]
+        default: keep
       influxdb_api_delegate:
         description:
           - Host that queries the HTTP API. C(localhost) is the controller, which falls back to the node's SSH connection.
@@ -134,6 +141,13 @@ argument_specs:
     description:
       - Sets C(fleet_fingerprint) and saves the verdict in the state directory. A failure lists the first differences.
     options: *options
+  stage_rollback:
+    author: dbfleet contributors
+    short_description: Try the old version before a requested rollback
+    description:
+      - Writes only to the state directory. Adds to C(fleet_findings).
+    options: *options
+
   rollback:
     author: dbfleet contributors
     short_description: Restore the old version and verify it

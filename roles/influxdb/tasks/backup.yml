@@ -45,6 +45,12 @@
     - not (influxdb_backup == 'metadata' and fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft'))
     - influxdb_node.resume is none
 
+- name: Record the service
+  ansible.builtin.import_tasks: service.yml
+  vars:
+    influxdb_service_state: recorded
+  when: influxdb_node.resume is none
+
 - name: Save the baseline for the verification
   ansible.builtin.include_tasks: baseline.yml
   when: influxdb_node.resume is none

@@ -6,4 +6,6 @@
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_backup_dir }}/proved.json"
     content: "{{ __influxdb_comparison | to_json }}"
-  when: __influxdb_comparison | dbfleet.upgrade.fleet('objection') | length == 0
+  when:
+    - __influxdb_comparison | dbfleet.upgrade.fleet('objection') | length == 0
+    - not fleet_service.objection | default('')

@@ -55,6 +55,8 @@
   ansible.builtin.set_fact:
     influxdb_node: "{{ __influxdb_node }}"
     influxdb_attempt: 1
+    influxdb_announced: []
+    __influxdb_merge: {}
     influxdb_uses_snapshot: false
     influxdb_unproved: "{{ __influxdb_node | dbfleet.upgrade.influxdb('unproved', hostvars['localhost'].fleet_run.direction, influxdb_restores) }}"
     fleet_kept: "{{ __influxdb_node | dbfleet.upgrade.influxdb('kept', influxdb_restores) }}"

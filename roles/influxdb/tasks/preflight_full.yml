@@ -15,6 +15,12 @@
     - hostvars['localhost'].fleet_run.direction != 'upgrade'
     - influxdb_node.settings is not none
 
+- name: Check the settings that were made since the upgrade
+  ansible.builtin.include_tasks: rollback_config.yml
+  when:
+    - influxdb_rollback_is_staged
+    - fleet_kept.last is not none
+
 - name: Check the snapshot that is to be restored
   ansible.builtin.include_tasks: preflight_restore.yml
   when:
@@ -23,5 +29,17 @@
     - (fleet_kept.unfinished or fleet_kept.last) is not none
 
 - name: Verify an earlier, unverified change
-  ansible.builtin.include_tasks: verify_earlier_change.yml
   when: influxdb_unproved | length > 0
+  block:
+    - name: Compare the service with the baseline of that change
+      ansible.builtin.include_tasks: service.yml
+      vars:
+        influxdb_service_state: compared
+        influxdb_backup_dir: "{{ fleet_state_dir }}/backup/{{ influxdb_unproved.id }}"
+
+    - name: Record what it changed in the service
+      ansible.builtin.set_fact:
+        fleet_findings: "{{ fleet_findings + fleet_service.findings }}"
+
+    - name: Compare the data
+      ansible.builtin.include_tasks: verify_earlier_change.yml

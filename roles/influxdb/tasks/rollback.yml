@@ -15,6 +15,16 @@
 - name: Prepare the baseline for verifying the rollback
   ansible.builtin.import_tasks: baseline_rollback.yml
 
+# After a rollback to 0.10 or 0.11, the metadata is that of before the upgrade, and so is the baseline.
+- name: Record the service before a requested rollback
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_service_state: recorded
+  when:
+    - influxdb_rollback_is_staged
+    - influxdb_node.server is not none
+    - not (influxdb_restores or fleet_plan_node.from | dbfleet.upgrade.influxdb('has_raft'))
+
 - name: Restore the old version
   dbfleet.upgrade.node_swap:
     state: restored
@@ -22,6 +32,12 @@
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_service }}"
+    rollback_files: "{{ [{'src': influxdb_staged_config, 'dest': influxdb_node.config_path, 'replaces': __influxdb_merge.sha256}]
+      if influxdb_rollback_is_staged else [] }}"
+    keep:
+      - "{{ influxdb_node.settings.meta_dir }}"
+    folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"
+    keep_unit: true
     storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
@@ -47,6 +63,11 @@
   when: __influxdb_error | length > 0
   vars:
     __influxdb_error: "{{ __influxdb_info | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.from) }}"
+
+- name: Compare the service with the baseline
+  ansible.builtin.import_tasks: service.yml
+  vars:
+    influxdb_service_state: compared
 
 - name: Compare the data with the baseline
   ansible.builtin.import_tasks: compare.yml

@@ -19,6 +19,7 @@
     files:
       - src: "{{ influxdb_staged_config }}"
         dest: "{{ influxdb_node.config_path }}"
+        replaces: "{{ __influxdb_merge.sha256 | default(omit) }}"
     keep:
       - "{{ influxdb_node.settings.meta_dir }}"
     folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"

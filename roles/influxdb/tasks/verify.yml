@@ -10,6 +10,12 @@
   vars:
     __influxdb_error: "{{ __influxdb_info | dbfleet.upgrade.influxdb('why_not', fleet_plan_node.to) }}"
 
+- name: Compare the service with the baseline
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_service_state: compared
+  when: fleet_plan_node.state == 'upgrade'
+
 - name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
   when: fleet_plan_node.state == 'upgrade'

@@ -34,6 +34,7 @@ class Task:
 
     def __init__(self, check_mode: bool) -> None:
         self.check_mode = check_mode
+        self.args: dict[str, Any] = {}
 
 
 class Node(influxdb_config.ActionModule):

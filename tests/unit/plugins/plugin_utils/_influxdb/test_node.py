@@ -354,6 +354,7 @@ def test_the_planner_gets_what_it_compares() -> None:
         "package": None,
         "version": "1.3.9",
         "verified": True,
+        "stages_rollback": True,
         "arch": "amd64",
         "package_manager": "dpkg",
         "binary": "",

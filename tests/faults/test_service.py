@@ -1,0 +1,112 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The service is the same after an upgrade and a rollback, with whatever the operator changed in between."""
+
+from __future__ import annotations
+
+import pytest
+
+CONFIG = "/etc/influxdb/influxdb.conf"
+ADMIN = {"influxdb_admin_user": "boss", "influxdb_admin_password": "boss-password"}
+QUERY = "curl -s -m 20 -o /dev/null -w '%{http_code}' http://127.0.0.1:8086/query --data-urlencode "
+RESTART = (
+    "systemctl restart influxdb; curl -s --retry 30 --retry-connrefused --retry-delay 1 http://127.0.0.1:8086/ping"
+)
+
+
+def set_http(one, line):
+    one.sh("influx1", f"sed -i '/^ *\\[http\\]/a {line}' {CONFIG}; {RESTART}")
+
+
+def roll_back(one, *options, **extra):
+    return one.run(*options, playbook="rollback", fleet_hosts="influxdb", **extra)
+
+
+@pytest.mark.parametrize("source", ["1.3.9", "0.11.1"])
+def test_authentication_stays_on_in_a_rollback(fleet, source):
+    one = fleet("--version", source)
+    run = one.run()
+    assert run.code == 0, run.text
+    one.sh("influx1", QUERY + "\"q=CREATE USER boss WITH PASSWORD 'boss-password' WITH ALL PRIVILEGES\"")
+    set_http(one, "auth-enabled = true")
+    accept = ["metadata-since", "access-network"] if source == "0.11.1" else []
+    admin = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"} if accept else ADMIN
+
+    back = roll_back(one, fleet_accept=accept, **admin)
+    assert back.code == 0, back.text
+    assert one.version("influx1") == source
+    assert one.sh("influx1", QUERY + "'q=SHOW DATABASES'") == "401"
+    assert back.nodes["influx1"]["config"]["carried"] == ["[http] auth-enabled"]
+    assert "anonymous" in back.nodes["influx1"]["service"]["compared"]
+
+
+def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(fleet):
+    one = fleet()
+    assert one.run().code == 0
+    move = "mkdir /srv/influxdb; mv /var/lib/influxdb/* /srv/influxdb; chown influxdb /srv/influxdb"
+    one.sh("influx1", f"systemctl stop influxdb; {move}; sed -i s,/var/lib/influxdb,/srv/influxdb, {CONFIG}")
+    set_http(one, "max-body-size = 1000000")
+
+    refused = roll_back(one, "--check")
+    assert refused.code != 0
+    assert "config-rollback" in refused.text and "[http] max-body-size" in refused.text
+    back = roll_back(one, fleet_accept=["config-rollback"])
+    assert back.code == 0, back.text
+    assert back.nodes["influx1"]["fingerprint"]["after"]["values"] > 10000
+    assert one.sh("influx1", "ls /var/lib/influxdb") == ""
+
+
+def test_a_file_with_the_same_effect_is_never_written(fleet):
+    one = fleet("--version", "1.4.3")
+    one.release = ("1.8.10", "influxdb_1.8.10_amd64.deb")
+    set_http(one, "max-row-limit = 7777 # my comment")
+    identity = f"stat -c '%Y %U %a' {CONFIG}; sha256sum {CONFIG}"
+    before = one.sh("influx1", identity)
+    for run in (one.run, lambda: roll_back(one)):
+        result = run()
+        assert result.code == 0, result.text
+        assert result.nodes["influx1"]["service"]["changes"] == []
+        assert one.sh("influx1", identity) == before
+
+
+def test_a_package_that_opens_a_port_is_rolled_back(fleet):
+    """Only the new binary's start shows this, as with a default that no table knows."""
+    one = fleet()
+    wrapper = (
+        "#!/bin/sh\\ninfluxd version | grep -q 1.4.3 && export INFLUXDB_BIND_ADDRESS=:8088\\nexec /usr/bin/influxd -config "
+        + CONFIG
+    )
+    one.sh(
+        "influx1",
+        f"printf '{wrapper}\\n' > /usr/local/bin/start; chmod 755 /usr/local/bin/start; mkdir -p /etc/systemd/system/influxdb.service.d;"
+        " printf '[Service]\\nExecStart=\\nExecStart=/usr/local/bin/start\\n' > /etc/systemd/system/influxdb.service.d/start.conf;"
+        f" systemctl daemon-reload; {RESTART}",
+    )
+    run = one.run()
+    assert run.statuses() == {"influx1": "rolled_back"}, run.text
+    assert "TCP port 8088: 127.0.0.1 -> ::" in run.nodes["influx1"]["reason"]
+    assert "access-network" in run.nodes["influx1"]["reason"]
+
+    unverified = one.run(fleet_rollback="manual")
+    again = one.run()
+    assert unverified.code != 0 and again.code != 0
+    assert "access-network" in again.text
+    accepted = one.run(fleet_accept=["access-network", "service-changed"])
+    assert accepted.code == 0, accepted.text
+
+
+def test_a_swap_that_ended_with_the_host_is_finished_and_verified(fleet):
+    one = fleet()
+    run = one.start()
+    one.sh(
+        "influx1",
+        """until grep -qs '"step": "stay"' /var/lib/dbfleet/swap.json; do sleep 0.02; done; pkill -9 python""",
+    )
+    run.kill()
+    one.sh("influx1", RESTART)
+
+    again = one.run()
+    assert again.code == 0, again.text
+    assert (again.statuses(), again.nodes["influx1"]["data"]) == ({"influx1": "done"}, "same")
