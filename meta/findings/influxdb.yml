@@ -85,6 +85,10 @@ database-name:
   severity: blocker
   meaning: A database name contains a slash or backslash, or is `..`. Versions 0.10 to 1.0 do not find its data after a restart.
   action: Copy the data into another database while the server runs, then drop this one.
+field-conflict:
+  severity: warning
+  meaning: A tsi1 shard stores a field in two types. It stops opening if its index is rebuilt.
+  action: Drop the series that have the wrong type.
 index-mixed:
   severity: warning
   meaning: A database has both inmem and tsi1 shards, or will with its next shard. InfluxDB then refuses `DELETE`.
@@ -93,6 +97,10 @@ index-rebuild:
   severity: [info, warning]
   meaning: A rollback [rebuilds indexes](../influxdb_indexes.md#rollback), which adds downtime.
   action: With millions of series, raise `influxdb_ready_timeout`.
+index-rebuild-fails:
+  severity: blocker
+  meaning: The rollback must rebuild the index of a shard that stores a field in two types, and would leave that shard closed.
+  action: Drop the series that have the wrong type.
 index-rollback-inmem:
   severity: warning
   meaning: A rollback to 1.3 changes tsi1 shards to inmem.
@@ -217,6 +225,10 @@ snapshot-restore:
   severity: warning
   meaning: The rollback restores the snapshot.
   action: Check which writes that leaves out.
+snapshot-space:
+  severity: blocker
+  meaning: The snapshot can pin more disk space than is free, so writes could fail once the server expires or compacts its shards.
+  action: "Free disk space or set `influxdb_verify_method: query`. If you accept the finding, run `cleanup` soon after the change."
 snapshot-unusable:
   severity: error
   meaning: The snapshot is missing or damaged, or there is no space to restore it.
@@ -225,3 +237,19 @@ target-superseded:
   severity: warning
   meaning: The target is 1.12.2 or 1.12.3, which have known defects.
   action: Upgrade to 1.12.4.
+tls-permissions:
+  severity: error
+  meaning: From 1.12.3, the server does not start if its private key has a mode above 0600, or its certificate one above 0644.
+  action: Give the file to the service's user and reduce its mode, or turn the check off in the configuration.
+trial-failed:
+  severity: blocker
+  meaning: The version did not start or answer on [a clone of the data](../rehearse.md#the-trial-in-an-upgrade-or-rollback).
+  action: Fix the cause that the message names.
+trial-loss:
+  severity: blocker
+  meaning: The running server serves data or metadata that a restart would lose.
+  action: Do not restart. [Save it](../rehearse.md#if-the-trial-finds-a-loss) first.
+trial-skipped:
+  severity: [info, warning, error]
+  meaning: The restart is not tried first, because of memory, disk space, the node's formats or `influxdb_trial`. With `always`, this is an error.
+  action: Free memory or disk space if you want the trial.

@@ -20,7 +20,7 @@ class ActionModule(FollowingAction):
         result: Answer = super().run(tmp, task_vars)
 
         def say(text: str) -> None:
-            Display().display(f"{(task_vars or {}).get('inventory_hostname', '')}  rehearsal: {text}")
+            Display().display(f"{(task_vars or {}).get('inventory_hostname', '')}  trial: {text}")
 
         def call(arguments: Answer) -> Answer:
             options = {**self._task.args, **arguments}

@@ -12,8 +12,8 @@ module: influxdb_trial
 short_description: Try an InfluxDB version on a snapshot of a running server's data
 version_added: 0.1.0
 description:
-  - Checks the files of a standalone InfluxDB 0.12 or later, takes a snapshot while it serves, starts another C(influxd) on a clone of
-    the snapshot, and verifies that server as M(dbfleet.upgrade.influxdb_data_verify) does.
+  - Counts what a standalone InfluxDB 0.12 or later serves, starts another C(influxd) on a clone of its files, and compares the two servers
+    by name. Clients may keep working, because a difference counts only if fresh clones confirm it.
   - The trial server listens on loopback only and has a memory limit. Inputs, subscriptions, continuous queries, retention and usage
     reporting are off. The server and its data are removed before the result is returned.
   - The task fails if the node lacks memory or disk space. If the trial itself fails, see RV(problem) and RV(comparison).
@@ -85,6 +85,32 @@ options:
     description: Continue if production's files are damaged.
     type: bool
     default: false
+  verify_files:
+    description:
+      - Also check production's files first, and verify the trial server against them as M(dbfleet.upgrade.influxdb_data_verify) does.
+    type: bool
+    default: true
+  exclude:
+    description: Shards that are known to be damaged and are not compared with the live server, as C(DATABASE/POLICY/ID).
+    type: list
+    elements: str
+    default: []
+  force:
+    description: Start even if less memory is spare than O(process) uses. The reserves for production still apply.
+    type: bool
+    default: false
+  replace:
+    description: Remove a trial with another O(run_id), and everything else in its directory, instead of failing.
+    type: bool
+    default: false
+  left_by_new:
+    description: To try a rollback, the option of M(dbfleet.upgrade.node_swap) with this name. It is applied to the clone.
+    type: list
+    elements: dict
+    default: []
+  storage:
+    description: To try a rollback, the option of M(dbfleet.upgrade.node_swap) with this name. It is applied to the clone.
+    type: dict
 """
 
 EXAMPLES = r"""
@@ -103,9 +129,21 @@ problem:
   returned: after a trial
   type: str
 comparison:
-  description: The result of the verification, as M(dbfleet.upgrade.influxdb_data_verify) returns it. Empty if there is a RV(problem).
+  description:
+    - RV(served), combined with the result of O(verify_files), as M(dbfleet.upgrade.influxdb_data_verify) returns it.
+    - Empty if there is a RV(problem).
   returned: after a trial
   type: dict
+served:
+  description:
+    - The comparison with the live server alone. It also has C(lost_shards), and C(rounds), the number of clones that were started.
+    - Empty if there is a RV(problem).
+  returned: after a trial
+  type: dict
+seconds:
+  description: The duration of the whole trial.
+  returned: after a trial
+  type: float
 version:
   description: The version that the trial server reported; null if it did not start.
   returned: after a trial
@@ -135,8 +173,8 @@ snapshot_mode:
   returned: with O(state=completed)
   type: str
 reason:
-  description: V(memory), V(disk) or V(unsupported).
-  returned: when the trial is refused
+  description: V(memory) or V(disk) if the node lacks them, V(unsupported), or another cause of a RV(problem).
+  returned: when the trial is refused or has ended
   type: str
 """
 

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import os
-import pwd
 import shutil
 import signal
 import subprocess
@@ -16,6 +15,7 @@ import time
 from pathlib import Path
 
 import pytest
+from trial import USER, Trial, until
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
@@ -23,23 +23,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial im
     control,
     resources,
     supervisor,
-    worker,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab import loopback, production
 from dbfleet_lab.fixture import ADMIN
 from dbfleet_lab.influx import Influx
-
-USER = "nobody" if os.getuid() == 0 else pwd.getpwuid(os.getuid()).pw_name
-
-
-def until(condition):
-    deadline = time.monotonic() + 120
-    while not (found := condition()):
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-    return found
 
 
 def is_gone(pid):
@@ -53,31 +42,6 @@ def parent_of(pid):
 def files_of(server):
     found = {path: path.stat() for path in server.directory.rglob("*") if path.is_file() and path != server.log_file}
     return {path: (info[:2], info[3:7], info.st_mtime, hash(path.read_bytes())) for path, info in found.items()}
-
-
-class Trial:
-    def __init__(self, server, directory):
-        self.server, self.directory = server, directory
-        self.params = {name: spec.get("default") for name, spec in control.ARGUMENTS.items()}
-        self.params |= {name: str(getattr(server, name)) for name in ("meta_dir", "data_dir", "wal_dir", "url")}
-        self.params |= {"program": str(server.binary), "config": str(server.config_file), "process": server.process.pid}
-        self.params |= {"state_dir": str(directory), "run_id": "test", "user": USER, "interval": 0}
-        self.params |= {"service": "dbfleet-test", "username": ADMIN[0], "password": ADMIN[1]}
-        self.path = directory / "trial"
-
-    def call(self, check_mode=False, **options):
-        return control.trial(self.params | options, check_mode)
-
-    def run(self, **options):
-        subprocess.run(["chown", "-R", USER, self.server.directory], check=False)
-        return self.call(**options)
-
-    def hold(self, monkeypatch, **options):
-        """Start a trial that stays in its verification, and return the server's process ID."""
-        monkeypatch.setattr(worker.Worker, "_verify", lambda *_: time.sleep(300))
-        assert "resume" in self.run(interval=0.01, **options)
-        until(lambda: {"url", "problem"} & set(read_json(str(self.path / "status.json"))))
-        return read_json(str(self.path / "status.json"))["pid"]
 
 
 @pytest.fixture
@@ -155,7 +119,8 @@ def test_a_loss_in_the_trial_is_a_difference(trial, monkeypatch):
         real(self, program)
 
     monkeypatch.setattr(Server, "start", start)
-    (difference,) = trial.run()["comparison"]["differences"]
+    served, difference = trial.run()["comparison"]["differences"]
+    assert "2 of 2 values are missing" in served
     assert "2 values are missing" in difference
     assert "no longer recorded" not in difference
 

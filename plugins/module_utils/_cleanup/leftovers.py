@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import KEPT, Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.placement import SNAPSHOTS_SUFFIX
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import SAVED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
 
 try:
     from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -72,7 +73,9 @@ def service_directories(backup):
     found = []  # type: List[str]
     for swap in _named(backup, r"swap(\.\d+)?$"):
         before = read_json(os.path.join(swap, "before.json"))
-        found += [entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)]
+        found += [
+            entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)
+        ]
     for snapshot in children(os.path.join(backup, "snapshots")):
         found += read_json(os.path.join(snapshot, "manifest.json")).get("dirs", {}).values()
         parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
@@ -88,6 +91,8 @@ def find(state_dir, directories):
     stage = os.path.realpath(os.path.join(state_dir, "stage"))
     items = [item for backup in backups(state_dir) for item in _in_backup(backup)]
     items.append(Item("staged", stage, children(stage)))
+    trial = Workspace(state_dir).path
+    items.append(Item("snapshot", trial, children(trial)))
     items += [item for directory in directories for item in _beside(directory)]
     return [item for item in items if item.parts]
 
@@ -102,7 +107,9 @@ def _in_backup(backup):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         others.append(os.path.join(backup, "proved.json"))
     parts = [path for directory in [backup] + swaps for path in children(directory) if path not in others]
-    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [Item(NEWER_DATA, path) for path in newer]
+    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [
+        Item(NEWER_DATA, path) for path in newer
+    ]
 
 
 def _beside(directory):
@@ -115,7 +122,11 @@ def _beside(directory):
             yield Item("backup", path)
         elif suffix == KEPT:
             conversion = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
-            yield Item("converted-shards", path, kept="the shard conversion is not verified" if conversion.is_unverified() else "")
+            yield Item(
+                "converted-shards",
+                path,
+                kept="the shard conversion is not verified" if conversion.is_unverified() else "",
+            )
         elif _MOVED_BY_ROLLBACK.match(suffix):
             yield Item(NEWER_DATA, path)
         elif suffix == ".dbfleet-aside":

@@ -9,7 +9,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import errno
+import glob
 import os
+import re
 import shutil
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
@@ -77,6 +79,13 @@ def move_aside(path, directory):
         place = "{0}-{1}".format(wanted, number)
     shutil.move(path, place)
     return path_text(place)
+
+
+def move_matches_aside(directory, pattern):
+    # type: (str, str) -> List[str]
+    """Move aside what a glob pattern matches below a directory, and return the new paths. Python 2.7 has no glob.escape."""
+    literal = re.sub(r"([*?[])", r"[\1]", directory)
+    return [move_aside(path, directory) for path in sorted(glob.glob(os.path.join(literal, pattern)))]
 
 
 def free_space(path):

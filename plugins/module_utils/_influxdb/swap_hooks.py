@@ -32,6 +32,12 @@ def swap_hooks(parameters, copies_dir, run_command):
     return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
 
 
+def reindex_for(params, run_command):
+    # type: (Dict[str, Any], Callable[..., Any]) -> Reindex
+    """Return the index downgrade for the option storage."""
+    return Reindex(params, _version(params, "from_version"), _version(params, "to_version"), run_command)
+
+
 class StorageHooks(Hooks):
     """Guards every version that would compact its series files, and resets indexes during a rollback."""
 
@@ -40,14 +46,18 @@ class StorageHooks(Hooks):
         self.old, self.new = _version(params, "from_version"), _version(params, "to_version")
         self.guard = guard
         self.copies_dir = copies_dir
-        self.reindex = Reindex(params, self.old, self.new, run_command)
+        self.reindex = reindex_for(params, run_command)
 
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
         first = not os.path.exists(self.guard.functions)
         changed = self.new >= COMPACTS_SINCE and self.guard.install()
         if changed and first:
-            note("series file compaction at startup is disabled by {0}, loaded from {1}".format(self.guard.functions, self.guard.loader))
+            note(
+                "series file compaction at startup is disabled by {0}, loaded from {1}".format(
+                    self.guard.functions, self.guard.loader
+                )
+            )
         return changed
 
     def restore_service(self, restarts):

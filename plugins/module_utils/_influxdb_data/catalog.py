@@ -90,11 +90,16 @@ def _database_items(database):
                 yield SHARD.format(name, policy["name"], shard), (group["start_ns"], group["end_ns"])
 
 
-def _shown(api):
+def shown(api):
     # type: (Any) -> Set[str]
+    """Return the objects that a server lists, by their names in messages."""
     metadata = native(read_metadata(api))
     found = set(dict(_user_items(metadata["users"])))
-    found.update(SHARD.format(one["database"], one["policy"], one["id"]) for one in native(read_shards(api)) if one["database"] != INTERNAL)
+    found.update(
+        SHARD.format(one["database"], one["policy"], one["id"])
+        for one in native(read_shards(api))
+        if one["database"] != INTERNAL
+    )
     for database in [one for one in metadata["databases"] if one["name"] != INTERNAL]:
         name = database["name"]
         found.add(DATABASE.format(name))
@@ -107,11 +112,11 @@ def _shown(api):
 def disagreements(api, meta_dir):
     # type: (Any, str) -> List[str]
     """Return what only meta.db or only the server has. A concurrent change shows up here too, so callers repeat the check."""
-    before, shown, after = Catalog(meta_dir).visible, _shown(api), Catalog(meta_dir).visible
+    before, listed, after = Catalog(meta_dir).visible, shown(api), Catalog(meta_dir).visible
     path = path_text(os.path.join(meta_dir, "meta.db"))
     return sorted(
-        ["{0} is in {1}, but the server does not show it".format(name, path) for name in (before & after) - shown]
-        + ["{0} is missing from {1}, and a restart loses it".format(name, path) for name in shown - before - after]
+        ["{0} is in {1}, but the server does not show it".format(name, path) for name in (before & after) - listed]
+        + ["{0} is missing from {1}, and a restart loses it".format(name, path) for name in listed - before - after]
     )
 
 

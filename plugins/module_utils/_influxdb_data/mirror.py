@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombst
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,14 +39,18 @@ DIRECTORY = ()
 
 
 class Mirror(object):
-    """Each sync() transfers only what changed since the one before. reuse: an earlier mirror whose copies may be linked."""
+    """Each sync() transfers only what changed since the one before. reuse: an earlier mirror whose copies may be linked.
 
-    def __init__(self, source, target, reuse=None):
-        # type: (str, str, Optional[str]) -> None
+    omit says whether to leave out a relative path.
+    """
+
+    def __init__(self, source, target, reuse=None, omit=lambda _path: False):
+        # type: (str, str, Optional[str], Callable[[str], bool]) -> None
         self.source = source
         self.target = target
         self.copied_immutable = False
         self._reuse = reuse
+        self._omit = omit
         self._seen = {}  # type: Dict[str, Dict[str, Tuple[Any, ...]]]
         self._live = self._keep_lost = False
 
@@ -85,16 +89,25 @@ class Mirror(object):
     def _names(self, directory):
         # type: (str) -> List[str]
         """The series file comes last, because it must know every series that the indexes refer to."""
-        return sorted((name for name in list_dir(self.source + directory) if not _is_ignored(directory, name)), key="_series".__eq__)
+        names = [name for name in list_dir(self.source + directory) if not _is_ignored(directory, name)]
+        return sorted(
+            (name for name in names if not self._omit(os.path.join(directory[1:], name))), key="_series".__eq__
+        )
 
     def _remove_gone(self, directory, names):
         # type: (str, List[str]) -> None
         seen = self._seen[directory]
-        for name in [one for one in set(seen).difference(names) if not (self._keep_lost and _is_lost(directory, one, seen, names))]:
+        for name in [
+            one
+            for one in set(seen).difference(names)
+            if not (self._keep_lost and _is_lost(directory, one, seen, names))
+        ]:
             path = directory + os.sep + name
             remove_entry(self.target + path)
             if seen.pop(name) == DIRECTORY:
-                self._seen = {one: entries for one, entries in self._seen.items() if not (one + os.sep).startswith(path + os.sep)}
+                self._seen = {
+                    one: entries for one, entries in self._seen.items() if not (one + os.sep).startswith(path + os.sep)
+                }
 
     def _sync_entry(self, directory, name):
         # type: (str, str) -> None
@@ -141,10 +154,16 @@ def _is_lost(directory, name, before, names):
     Whether a whole shard was dropped on purpose is decided later, from the metadata.
     """
     if not name.endswith(tsm_file.SUFFIX):
-        return directory.count(os.sep) < SHARD_DEPTH and before[name] == DIRECTORY and "/_series" not in directory + os.sep + name
+        return (
+            directory.count(os.sep) < SHARD_DEPTH
+            and before[name] == DIRECTORY
+            and "/_series" not in directory + os.sep + name
+        )
     if os.path.splitext(name)[0] + tombstones.SUFFIX in before:
         return False
-    compacted = [one for one in names if one.endswith(tsm_file.SUFFIX) and one > name and not one.endswith("-000000001.tsm")]
+    compacted = [
+        one for one in names if one.endswith(tsm_file.SUFFIX) and one > name and not one.endswith("-000000001.tsm")
+    ]
     return not compacted
 
 
@@ -179,7 +198,8 @@ def _copy(source, target, info, start):
     left = info.st_size - start
     if left > len(ZEROS) and free_space(target)["free"] < min(left, 512 * info.st_blocks) + RESERVE:
         raise FleetError(
-            "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)), remedy="free some"
+            "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)),
+            remedy="free some",
         )
     with io.open(source, "rb") as reader, io.open(target, "r+b" if start else "wb") as writer:
         reader.seek(start)

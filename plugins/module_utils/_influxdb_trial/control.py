@@ -46,11 +46,16 @@ ARGUMENTS = {
     "memory_limit": {"type": "int", "default": 0},
     "ready_timeout": {"type": "int", "default": 600},
     "accept_damage": {"type": "bool", "default": False},
+    "verify_files": {"type": "bool", "default": True},
+    "exclude": {"type": "list", "elements": "str", "default": []},
+    "force": {"type": "bool", "default": False},
+    "replace": {"type": "bool", "default": False},
+    "left_by_new": {"type": "list", "elements": "dict", "default": []},
+    "storage": {"type": "dict"},
 }  # type: Dict[str, Dict[str, Any]]
 ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster"))
 
 PAUSE = 0.05
-STOP_SECONDS = 300
 
 
 def trial(params, check_mode):
@@ -59,15 +64,18 @@ def trial(params, check_mode):
     if params["state"] == "absent":
         changed = os.path.exists(workspace.path)
         if changed and not check_mode:
-            _remove(workspace)
+            workspace.cancel()
         return {"changed": changed}
     if check_mode:
         return dict(_plan(params, workspace), changed=False)
+    if params["replace"] and not params["resume"] and workspace.lock.holder().get("run_id") != params["run_id"]:
+        workspace.cancel()
     if not params["resume"] and not workspace.is_in_use():
         _start(params, workspace)
     if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
         raise FleetError(
-            "Another trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, or remove it with state=absent"
+            "Another trial is using {0}".format(path_text(workspace.path)),
+            remedy="wait for it, or remove it with state=absent",
         )
     return dict(_follow(params, workspace), changed=False)
 
@@ -76,15 +84,28 @@ def _plan(params, workspace):
     # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
     dirs = snapshot.directories(params)
     if not catalog.exists(dirs["meta"]):
-        raise FleetError("{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported")
-    enclosing = [path_text(top) for top in dirs.values() if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)]
+        raise FleetError(
+            "{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported"
+        )
+    enclosing = [
+        path_text(top)
+        for top in dirs.values()
+        if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)
+    ]
     if enclosing:
         raise FleetError(
-            "The state directory is inside {0}".format(name_list(enclosing)), remedy="choose another one", reason="unsupported"
+            "The state directory is inside {0}".format(name_list(enclosing)),
+            remedy="choose another one",
+            reason="unsupported",
         )
     rehearsal.service_user(params["user"])
     production = resources.process_memory(params["process"])
-    limit = resources.memory_limit(params["memory_limit"] * resources.MIB, production, *resources.node_memory())
+    available, reserve = resources.node_memory()
+    if params["replace"] and workspace.is_in_use():
+        available += resources.process_memory(read_json(workspace.status).get("pid"))
+    limit = resources.memory_limit(
+        params["memory_limit"] * resources.MIB, 0 if params["force"] else production, available, reserve
+    )
     plan = resources.disk_plan(dirs, workspace.storage_for(dirs["data"]), workspace.path, params["package_bytes"])
     return dict(plan, memory_limit_bytes=limit, production_memory_bytes=production or None)
 
@@ -114,19 +135,12 @@ def _follow(params, workspace):
         if result:
             return result
         if time.time() > deadline:
-            return {"resume": "trial-in-progress", "phase": status.get("phase", "unpacking"), "progress": status.get("progress", {})}
+            return {
+                "resume": "trial-in-progress",
+                "phase": status.get("phase", "unpacking"),
+                "progress": status.get("progress", {}),
+            }
         time.sleep(PAUSE)
     wait_for_exit(status.get("pid"))
     workspace.remove()
     raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")
-
-
-def _remove(workspace):
-    # type: (Workspace) -> None
-    remove_entry(workspace.lease)
-    deadline = time.time() + STOP_SECONDS
-    while workspace.is_in_use():
-        if time.time() > deadline:
-            raise FleetError("The trial in {0} did not stop within {1} seconds".format(path_text(workspace.path), STOP_SECONDS))
-        time.sleep(PAUSE)
-    workspace.remove()

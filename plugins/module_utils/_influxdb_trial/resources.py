@@ -27,7 +27,10 @@ MEMORY_RESERVE = 256 * MIB
 DISK_RESERVE = 512 * MIB
 """A trial starts only if it leaves the reserves to production, and is stopped when half of one is used up."""
 
-CONTAINER_LIMITS = (("memory.max", "memory.stat", "anon"), ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"))
+CONTAINER_LIMITS = (
+    ("memory.max", "memory.stat", "anon"),
+    ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"),
+)
 """For cgroup v2 and v1: the file with the limit, and the file and key with the usage."""
 
 
@@ -61,7 +64,9 @@ def process_memory(pid):
     pages = read_text("/proc/{0}/statm".format(pid)).split() if pid else []
     if not pages:
         return 0
-    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + _numbers("/proc/{0}/status".format(pid)).get("VmSwap", 0)
+    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + _numbers("/proc/{0}/status".format(pid)).get(
+        "VmSwap", 0
+    )
 
 
 def memory_limit(requested, production, available, reserve):
@@ -83,7 +88,7 @@ def memory_limit(requested, production, available, reserve):
 
 def disk_plan(dirs, storage, work_dir, package_bytes):
     # type: (Dict[str, str], str, str, int) -> Dict[str, Any]
-    """Return the snapshot's mode and the bytes needed. Mutable files are copied twice: into the snapshot, and from there for the trial."""
+    """Return the snapshot's mode and the bytes needed. Mutable files count twice: the trial server writes its WAL to new TSM files."""
     plan = placement.plan(dirs, storage)
     mutable = sum(other for top in dirs.values() for _directory, _immutable, other in placement.usage(top))
     needs = {storage: plan["copied_bytes"] + mutable, work_dir: package_bytes}
@@ -102,15 +107,15 @@ def disk_plan(dirs, storage, work_dir, package_bytes):
 
 
 def shortage(*paths):
-    # type: (*str) -> str
-    """Return why a running trial must give way to production, or ""."""
+    # type: (*str) -> Tuple[str, str]
+    """Return why a running trial must give way to production, and the reason memory or disk; or two empty strings."""
     available, reserve = node_memory()
     if available < reserve // 2:
-        return "The trial was stopped because the node had only {0} of memory left.".format(size(available))
+        return "The trial was stopped because the node had only {0} of memory left.".format(size(available)), "memory"
     for path in paths:
         if free_space(path)["free"] < DISK_RESERVE // 2:
-            return "The trial was stopped because the disk of {0} was almost full.".format(path_text(path))
-    return ""
+            return "The trial was stopped because the disk of {0} was almost full.".format(path_text(path)), "disk"
+    return "", ""
 
 
 def over_limit(limit):

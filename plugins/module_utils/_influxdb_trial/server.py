@@ -21,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import finish, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -32,25 +33,38 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-HTTP_ADDRESS = re.compile(r"Listening on HTTP.*?(127\.0\.0\.1:\d+)")
-OUT_OF_MEMORY = re.compile(r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed")
+OUT_OF_MEMORY = re.compile(
+    r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed"
+)
 THREAD_STACK = 1 << 20
 """Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""
 OPEN_FILES = 65536
 """The limit in the vendor's unit."""
+
+UNLIMITED = {"MAX_SELECT_POINT": "0", "MAX_SELECT_SERIES": "0", "QUERY_TIMEOUT": "0s"}
+"""The trial server must answer whatever the live one did. Before 1.0 the section is [cluster]."""
+
+
+class Exited(FleetError):
+    """The trial server ended by itself."""
 
 
 def environment(unit, home, config):
     # type: (Dict[str, str], str, str) -> Dict[str, str]
     """Return the unit's variables with the overrides of a trial. config: the text of the configuration."""
     found = dict(unit, PATH=PATH, HOME=home, TMPDIR=home, **rehearsal.isolating_environment(home))
-    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(config.count("[[") + 1)
+    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(
+        config.count("[[") + 1
+    )
     found.update(("INFLUXDB_{0}_ENABLED".format(name), "false") for name in disabled)
+    for section in ("COORDINATOR", "CLUSTER"):
+        found.update(("INFLUXDB_{0}_{1}".format(section, name), value) for name, value in UNLIMITED.items())
+    found["INFLUXDB_DATA_COMPACT_FULL_WRITE_COLD_DURATION"] = "1000000h"  # it would copy whole shards
     return found
 
 
 class Server(object):
-    """dirs: where its data must be before start(). It runs until the supervisor kills the worker's process group."""
+    """dirs: where its data must be before start(). It runs until stop(), or until the supervisor kills the worker's process group."""
 
     def __init__(self, params, home, limit):
         # type: (Dict[str, Any], str, int) -> None
@@ -62,6 +76,7 @@ class Server(object):
         self._log = os.path.join(home, "log")
         self._owner = rehearsal.service_user(params["user"])
         self._started = 0.0
+        remove_entry(home)
         os.mkdir(home, 0o700)
         os.chown(home, self._owner.pw_uid, self._owner.pw_gid)
 
@@ -78,9 +93,20 @@ class Server(object):
         self._started = monotonic()
         with open(self._log, "wb") as log:
             self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-                argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(program), close_fds=False, preexec_fn=self._confine
+                argv,
+                stdout=log,
+                stderr=log,
+                env=environ,
+                cwd=os.path.dirname(program),
+                close_fds=False,
+                preexec_fn=self._confine,
             )
         os.close(descriptor)
+
+    def stop(self):
+        # type: () -> None
+        self.process.kill()
+        self.process.wait()
 
     def _confine(self):
         # type: () -> None
@@ -92,7 +118,11 @@ class Server(object):
         except ValueError:  # a container may not raise its hard limit
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         rehearsal.become(self._owner)
-        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, self._limit)):
+        for kind, limit in (
+            (resource.RLIMIT_CORE, 0),
+            (resource.RLIMIT_STACK, THREAD_STACK),
+            (resource.RLIMIT_DATA, self._limit),
+        ):
             resource.setrlimit(kind, (limit, limit))
 
     def wait(self):
@@ -103,9 +133,11 @@ class Server(object):
             while not (address and rehearsal.IS_UP.search(line)):
                 more = native(log.readline().decode("utf-8", "replace"))
                 line = more if line.endswith("\n") else line + more
-                address = HTTP_ADDRESS.search(line) or address
+                address = rehearsal.HTTP_ADDRESS.search(line) or address
                 if monotonic() - self._started > self._params["ready_timeout"]:
-                    raise FleetError("The trial server did not start within {0} seconds".format(self._params["ready_timeout"]))
+                    raise FleetError(
+                        "The trial server did not start within {0} seconds".format(self._params["ready_timeout"])
+                    )
                 if not more:
                     self.ensure_running(0)
                     time.sleep(rehearsal.PAUSE)
@@ -120,8 +152,8 @@ class Server(object):
             return
         log = read_text(self._log)
         if OUT_OF_MEMORY.search(log):
-            raise FleetError(resources.over_limit(self._limit))
+            raise FleetError(resources.over_limit(self._limit), reason="memory")
         if code == -signal.SIGKILL:
-            raise FleetError("The trial server was killed, possibly by the kernel's OOM killer")
+            raise FleetError("The trial server was killed, possibly by the kernel's OOM killer", reason="memory")
         cause = error_line(log.splitlines()) or "".join(log.splitlines()[-1:]) or "no output"
-        raise FleetError("The trial server exited with status {0}: {1}".format(code, cause))
+        raise Exited("The trial server exited with status {0}: {1}".format(code, cause))

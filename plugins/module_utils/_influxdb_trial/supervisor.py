@@ -53,6 +53,8 @@ class Supervisor(object):
         self._plan = plan
         self._limit = plan["memory_limit_bytes"]
         self._peak = 0
+        self._reason = ""
+        self._begun = time.time()
         self._is_terminated = False
 
     def run(self):
@@ -75,7 +77,9 @@ class Supervisor(object):
     def _is_wanted(self):
         # type: () -> bool
         lease = status(self._workspace.lease, True)
-        is_current = lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
+        is_current = (
+            lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
+        )
         return is_current and not self._is_terminated
 
     def _supervise(self):
@@ -111,17 +115,18 @@ class Supervisor(object):
 
         RLIMIT_DATA alone is not enough: before Linux 4.7 it ignores mmap, and later it admits the one allocation that crosses it.
         """
-        server, problem = None, ""
+        problem = ""
         while not problem and not os.waitpid(worker, os.WNOHANG)[0]:
             time.sleep(PAUSE)
-            server = server or read_json(self._workspace.status).get("pid")
-            self._peak = max(self._peak, resources.process_memory(server))
+            self._peak = max(self._peak, resources.process_memory(read_json(self._workspace.status).get("pid")))
             if self._peak > self._limit:
-                problem = resources.over_limit(self._limit)
+                problem, self._reason = resources.over_limit(self._limit), "memory"
             elif not self._is_wanted():
                 problem = "The trial was cancelled."
             else:
-                problem = resources.shortage(self._workspace.path, self._workspace.storage, self._params["data_dir"])
+                problem, self._reason = resources.shortage(
+                    self._workspace.path, self._workspace.storage, self._params["data_dir"]
+                )
         return problem
 
     def _result(self, problem):
@@ -135,6 +140,9 @@ class Supervisor(object):
             self._plan,
             problem=problem,
             comparison={} if problem else found["comparison"],
+            served={} if problem else found["served"],
+            reason=self._reason or found.get("reason"),
+            seconds=round(time.time() - self._begun, 1),
             version=found.get("version"),
             startup_seconds=found.get("startup_seconds"),
             peak_memory_bytes=self._peak or None,

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a trial: check production's files, take a snapshot, start the new version on a clone of it, and verify that server."""
+"""The steps of a trial: read the live server, start another version on a clone of its files, and compare the two."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,14 +11,17 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import clone
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.served import Served
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Exited, Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
@@ -30,6 +33,8 @@ PROCESS_NAME = "trial-influxd"
 """Monitoring and init scripts must not take the trial server for the service."""
 CRASH_SECONDS = 1
 """How long a server that has stopped responding may take to exit."""
+PATIENCE = 10
+"""How many times longer than the live server the trial server, whose caches are cold, may take for a query."""
 
 
 class Worker(object):
@@ -42,24 +47,57 @@ class Worker(object):
         self._limit = limit
         self._dirs = snapshot.directories(params)
         self._status = {}  # type: Dict[str, Any]
+        self._by_files = {}  # type: Dict[str, Any]
 
     def run(self):
         # type: () -> None
         job.lower_io_priority()
         try:
             self._workspace.create_storage(self._dirs["data"])
-            server = Server(self._params, os.path.join(self._workspace.storage, "server"), self._limit)
-            program = self._unpack()
-            self._check()
-            self._clone(server.dirs)
-            server.start(program)
-            self._report(phase="start-up", pid=server.process.pid)
-            self._report(**server.wait())
-            self._verify(server)
+            self._try(self._unpack())
         except FleetError as error:
-            self._report(problem=str(error))
+            self._report(problem=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:
             self._report(problem="The trial could not be set up: {0}.".format(error))
+
+    def _try(self, program):
+        # type: (str) -> None
+        """A clone of a running server can catch a file halfway, so even a failed start must happen twice."""
+        if self._params["verify_files"]:
+            self._check()
+        served = Served(Api(self._params), self._dirs, self._params, self._workspace.storage)
+        try:
+            self._round(program, served)
+        except Exited:
+            served = Served(Api(self._params), self._dirs, self._params, self._workspace.storage)
+            self._round(program, served)
+        while not served.is_decided():
+            self._round(program, served)
+        record = served.record()
+        self._report(served=record, comparison=_combined(self._by_files, record) if self._by_files else record)
+
+    def _round(self, program, served):
+        # type: (str, Served) -> None
+        is_first = not served.rounds
+        server = Server(self._params, os.path.join(self._workspace.storage, "server"), self._limit)
+        self._report(phase="reading the live server" if is_first else "confirming a difference")
+        served.read_live(lambda done, total: self._report(progress={"shards_done": done, "shards_total": total}))
+        self._report(phase="snapshot", progress={})
+        clone.clone(self._dirs, server.dirs, served.unneeded_shards())
+        clone.downgrade(self._dirs, server.dirs, self._params, os.path.dirname(program))
+        if is_first and self._params["verify_files"]:
+            self._snapshot(server.dirs)
+        server.start(program)
+        self._report(phase="start-up", pid=server.process.pid)
+        started = server.wait()
+        self._report(phase="comparison", **(started if is_first else {}))
+        try:
+            self._verify(server, dict(self._params, url=started["url"]), served)
+        except FleetError:
+            server.ensure_running(CRASH_SECONDS)
+            raise
+        server.ensure_running(0)
+        server.stop()
 
     def _report(self, **facts):
         # type: (**Any) -> None
@@ -92,30 +130,39 @@ class Worker(object):
         # type: () -> None
         checked = self._complete("data check", Check(self._params))
         if checked["damage"] and not self._params["accept_damage"]:
-            raise FleetError("Production's files are damaged: " + name_list(checked["damage"], 3), remedy="repair them before any restart")
+            raise FleetError(
+                "Production's files are damaged: " + name_list(checked["damage"], 3),
+                remedy="repair them before any restart",
+            )
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
+        self._params["exclude"] = self._params["exclude"] + checked["baseline"]["damaged"]
 
-    def _clone(self, dirs):
+    def _snapshot(self, dirs):
         # type: (Dict[str, str]) -> None
         """The trial server has no clients, so the record of their activity is complete and empty."""
-        self._report(phase="snapshot")
-        builder = snapshot.Builder(self._dirs, self._workspace.storage)
+        remove_entry(os.path.join(self._workspace.storage, "snapshots"))
+        builder = snapshot.Builder(dirs, self._workspace.storage)
         builder.prepare()
         builder.check_new_files()
-        builder.prepare()
-        taken = builder.finish(snapshot.UPGRADE, live=True)
-        replace(os.path.join(taken.activity, "complete"), b"")
-        for part in snapshot.PARTS:
-            Mirror(taken.dirs[part], dirs[part]).sync()
+        replace(os.path.join(builder.finish(snapshot.UPGRADE).activity, "complete"), b"")
 
-    def _verify(self, server):
-        # type: (Server) -> None
-        params = dict(self._params, url=self._status["url"], **{part + "_dir": path_text(path) for part, path in server.dirs.items()})
-        self._report(version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(self._params["timeout"]).version)
-        try:
-            comparison = self._complete("verification", Verification(params))["comparison"]
-        except FleetError:
-            server.ensure_running(CRASH_SECONDS)
-            raise
-        server.ensure_running(0)
-        self._report(comparison=comparison)
+    def _verify(self, server, params, served):
+        # type: (Server, Dict[str, Any], Served) -> None
+        if not served.rounds:
+            self._report(
+                version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(params["timeout"]).version
+            )
+        served.compare(Api(dict(params, timeout=PATIENCE * params["timeout"])))
+        if served.rounds == 1 and params["verify_files"]:
+            dirs = {part + "_dir": path_text(path) for part, path in server.dirs.items()}
+            self._by_files = self._complete("verification", Verification(dict(params, **dirs)))["comparison"]
+
+
+def _combined(by_files, served):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    record = dict(by_files, skipped=by_files["skipped"] + served["skipped"])
+    if served["skipped"]:
+        record["partial_accepted"] = False
+    if served["differences"]:
+        record.update(differences=served["differences"] + by_files["differences"], sentence=served["sentence"])
+    return record

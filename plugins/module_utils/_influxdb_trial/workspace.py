@@ -4,12 +4,12 @@
 
 """The files of a trial, in STATE_DIR/trial. The caller may stage the package and the configuration there too.
 
-    lock          held by the supervisor and the worker
-    lease         touched by each call of the module; the trial ends when it is old or gone
-    status.json   the worker's progress and results
-    result.json   written when the server and its data are gone
-    package/      the unpacked package
-    storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
+lock          held by the supervisor and the worker
+lease         touched by each call of the module; the trial ends when it is old or gone
+status.json   the worker's progress and results
+result.json   written when the server and its data are gone
+package/      the unpacked package
+storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
 """
 
 from __future__ import absolute_import, division, print_function
@@ -17,14 +17,17 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import time
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
 NAME = "trial"
+STOP_SECONDS = 300
 
 
 class Workspace(object):
@@ -69,6 +72,19 @@ class Workspace(object):
                 os.rmdir(parent)
         remove_entry(self.storage)
         remove_entry(self.package)
+
+    def cancel(self):
+        # type: () -> None
+        """Stop any trial, and remove its files."""
+        remove_entry(self.lease)
+        deadline = time.time() + STOP_SECONDS
+        while self.is_in_use():
+            if time.time() > deadline:
+                raise FleetError(
+                    "The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS)
+                )
+            time.sleep(0.05)
+        self.remove()
 
     def remove(self):
         # type: () -> None

@@ -72,10 +72,14 @@ class TsmFile(object):
             raise Damaged(self.path, "it is truncated, or its index offset is wrong")
         return start
 
+    def index_bytes(self):
+        # type: () -> int
+        return self._index_end - self._index_start
+
     def index(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
         """Yield each key with its packed ENTRY records. Only one iteration may be in progress at a time."""
-        left, previous, read = self._index_end - self._index_start, b"", self._index.read
+        left, previous, read = self.index_bytes(), b"", self._index.read
         self._index.seek(self._index_start)
         with parsing(self.path):
             length = KEY_LENGTH.unpack(read(2))[0]

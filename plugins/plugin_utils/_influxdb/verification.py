@@ -70,7 +70,7 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
             f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept",
         ),
     )
-    found = [finding(id_, level, f"{lead}: {_first(items)}", fix) for id_, level, lead, items, fix in kinds if items]
+    found = [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
     return found + _method_findings(check["snapshot"], obstacle)
 
 
@@ -140,12 +140,13 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
         )
         return [finding("data-missing", "blocker", message, remedy)]
     if gaps(comparison):
-        message = f"The {name} is only partly verified. Not compared: {_first(gaps(comparison))}"
+        message = f"The {name} is only partly verified. Not compared: {first_few(gaps(comparison))}"
         severity: Severity = "warning" if comparison.get("partial_accepted") else "blocker"
         return [finding(ACCEPT_PARTIAL, severity, message, f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept")]
     return []
 
 
-def _first(sentences: list[str]) -> str:
+def first_few(sentences: list[str]) -> str:
+    """Join the first sentences, and count the rest."""
     more = f"; and {len(sentences) - SHOWN} more" if len(sentences) > SHOWN else ""
     return "; ".join(sentences[:SHOWN]) + more

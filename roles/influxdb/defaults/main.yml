@@ -20,4 +20,5 @@ influxdb_convert_shards: false
 influxdb_tsm_program: ""
 influxdb_fingerprint_row_budget: 0
 influxdb_verify_method: auto
+influxdb_trial: auto
 influxdb_rollback_data: keep

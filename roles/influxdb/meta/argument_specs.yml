@@ -99,6 +99,14 @@ argument_specs:
         type: str
         choices: [auto, query]
         default: auto
+      influxdb_trial:
+        description:
+          - Whether an upgrade or requested rollback is first tried on a clone of the data, and compared with the live server.
+          - C(auto) runs the trial where memory and disk space allow. Otherwise the plan says why it is left out.
+          - C(always) starts it with whatever memory is spare, and refuses a node on which it cannot run. C(never) skips it.
+        type: str
+        choices: [auto, always, never]
+        default: auto
       influxdb_rollback_data:
         description:
           - The data with which the playbook C(dbfleet.upgrade.rollback) starts the old version. An automatic rollback always keeps the data.

@@ -24,3 +24,7 @@
     influxdb_uses_snapshot: "{{ __influxdb_obstacle | length == 0 }}"
   vars:
     __influxdb_obstacle: "{{ influxdb_subject | dbfleet.upgrade.influxdb('snapshot_obstacle', __influxdb_data.snapshot, influxdb_verify_method) }}"
+
+- name: Plan the trial of a standalone server
+  ansible.builtin.include_tasks: trial_plan.yml
+  when: influxdb_subject.kind is not defined

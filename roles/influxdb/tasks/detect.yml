@@ -58,6 +58,7 @@
     influxdb_announced: []
     __influxdb_merge: {}
     influxdb_uses_snapshot: false
+    influxdb_tries: false
     influxdb_unproved: "{{ __influxdb_node | dbfleet.upgrade.influxdb('unproved', hostvars['localhost'].fleet_run.direction, influxdb_restores) }}"
     fleet_kept: "{{ __influxdb_node | dbfleet.upgrade.influxdb('kept', influxdb_restores) }}"
     fleet_unprotected_conffiles: "{{ __influxdb_inspection.node.unprotected_conffiles }}"

@@ -21,3 +21,7 @@
 - name: Stage the configuration
   ansible.builtin.include_tasks: stage_config.yml
   when: influxdb_node.resume is none
+
+- name: Try the restart
+  ansible.builtin.include_tasks: trial_stage.yml
+  when: influxdb_tries

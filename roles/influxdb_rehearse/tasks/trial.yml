@@ -12,27 +12,27 @@
 
 - name: Run the trial and remove it
   check_mode: "{{ __influxdb_rehearse_dry }}"
-  module_defaults:
-    dbfleet.upgrade.influxdb_trial:
-      state_dir: "{{ fleet_state_dir }}"
-      run_id: "{{ __influxdb_rehearse_id }}"
-      meta_dir: "{{ influxdb_node.settings.meta_dir }}"
-      data_dir: "{{ influxdb_node.settings.data_dir }}"
-      wal_dir: "{{ influxdb_node.settings.wal_dir }}"
-      user: "{{ influxdb_node.service.user }}"
-      process: "{{ influxdb_node.service.pid or 0 }}"
-      memory_limit: "{{ influxdb_rehearse_memory_limit }}"
-      package_bytes: "{{ (influxdb_offer.size | default(0) | int) + (influxdb_offer.installed_size | default(0) | int) }}"
-      reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   block:
     - name: Remove an interrupted trial
       dbfleet.upgrade.influxdb_trial:
         state: absent
+        state_dir: "{{ fleet_state_dir }}"
 
     - name: Check free memory and disk space
-      dbfleet.upgrade.influxdb_trial:
-        state: completed
-      check_mode: true
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.influxdb
+        tasks_from: trial
+        rolespec_validate: false
+      vars:
+        __influxdb_tried:
+          dry: true
+          rehearsal: true
+          memory_limit: "{{ influxdb_rehearse_memory_limit }}"
+
+    - name: Refuse a node that lacks them
+      ansible.builtin.fail:
+        msg: "{{ __influxdb_trial.msg }}"
+      when: __influxdb_trial.memory_limit_bytes is not defined
 
     - name: Stage the package
       dbfleet.upgrade.node_package:
@@ -60,29 +60,26 @@
         fleet_entered: true
 
     - name: Start the new version on a snapshot and verify it
-      dbfleet.upgrade.influxdb_trial:
-        package: "{{ __influxdb_rehearse_package.path }}"
-        program: "{{ influxdb_binary }}"
-        config: "{{ fleet_state_dir }}/trial/influxdb.conf"
-        service: "{{ influxdb_service }}"
-        environment_files: "{{ influxdb_node.service.environment_files }}"
-        url: "{{ influxdb_node | dbfleet.upgrade.influxdb('local_url') }}"
-        certificate: "{{ influxdb_node.settings.http.certificate if influxdb_node.settings.http.https else omit }}"
-        username: "{{ influxdb_admin_user or omit }}"
-        password: "{{ influxdb_admin_password or omit }}"
-        timeout: "{{ influxdb_timeout }}"
-        ready_timeout: "{{ influxdb_ready_timeout }}"
-        level: "{{ fleet_verify_level }}"
-        accept_damage: "{{ 'data-damaged' in fleet_accept }}"
-      register: __influxdb_rehearse_trial
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.influxdb
+        tasks_from: trial
+        rolespec_validate: false
+      vars:
+        __influxdb_tried:
+          dry: "{{ __influxdb_rehearse_dry | bool }}"
+          rehearsal: true
+          package: "{{ __influxdb_rehearse_package.path }}"
+          config: "{{ fleet_state_dir }}/trial/influxdb.conf"
+          memory_limit: "{{ influxdb_rehearse_memory_limit }}"
 
     - name: Record the result
       ansible.builtin.set_fact:
-        fleet_outcome: "{{ __influxdb_rehearse_trial | dbfleet.upgrade.influxdb('trial_outcome', fleet_target_version, fleet_accept) }}"
+        fleet_outcome: "{{ __influxdb_trial | dbfleet.upgrade.influxdb('trial_outcome', fleet_target_version, fleet_accept) }}"
   always:
     - name: Remove the trial
       dbfleet.upgrade.influxdb_trial:
         state: absent
+        state_dir: "{{ fleet_state_dir }}"
 
     - name: Unlock the node
       dbfleet.upgrade.node_lock:

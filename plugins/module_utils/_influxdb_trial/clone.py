@@ -1,0 +1,52 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Clones the directories of a running server as its next start would find them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import is_skipped_link
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import reindex_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
+
+try:
+    from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def clone(source, target, unneeded):
+    # type: (Dict[str, str], Dict[str, str], Set[str]) -> None
+    """The second pass copies only what changed during the first, so it is close to one moment. unneeded: shards to leave out."""
+
+    def mirror(part):
+        # type: (str) -> Mirror
+        def omit(path):
+            # type: (str) -> bool
+            return path_text(path) in unneeded or (part == "data" and is_skipped_link(source[part], path))
+
+        return Mirror(source[part], target[part], omit=omit)
+
+    for one in [mirror(part) for part in snapshot.PARTS] * 2:
+        one.sync(live=True)
+
+
+def downgrade(source, target, params, programs):
+    # type: (Dict[str, str], Dict[str, str], Dict[str, Any], str) -> None
+    """Treat a clone as the rollback of node_swap treats the data. programs: the directory of the old version's binaries."""
+    cloned = {source[part]: target[part] for part in source}
+    for one in params["left_by_new"]:
+        move_matches_aside(cloned[os_path(one["folder"]).rstrip(os.sep)], one["pattern"])
+    if params["storage"]:
+        storage = dict(params["storage"], data_dir=path_text(target["data"]), wal_dir=path_text(target["wal"]))
+        reindex_for(storage, lambda argv: run_command([os.path.join(programs, argv[0])] + argv[1:])).run(
+            lambda _note: None
+        )

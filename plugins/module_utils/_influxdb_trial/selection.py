@@ -1,0 +1,158 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Queries that count the values of each series and field in a time range, and how to split one that is too large."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import re
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
+"""One field of one series. tags: sorted pairs."""
+
+SAMPLE_SIZE = 20000
+NUMERIC = ("float", "integer", "unsigned")
+
+
+class Selection(collections.namedtuple("Selection", "shard database policy first last fields where function sums")):
+    """fields: pairs of a measurement and its (field, type) pairs. function: count, or first to read names only. sums: add up numbers."""
+
+    def ask(self, api):
+        # type: (Any) -> Dict[Key, Tuple[int, Any]]
+        """Return the count of each key, and its sum or None. Raises QueryFailed."""
+        found, fields = {}, dict(self.fields)  # type: Dict[Key, Tuple[int, Any]], Dict[str, Any]
+        for series in api.series(self._text(api.version >= [1, 0]), self.database):
+            tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
+            own = fields.get(series["name"], ())
+            for row in series.get("values") or []:
+                sums = dict(zip(self._summed(own), row[1 + len(own) :]))
+                for (field, _type), value in zip(own, row[1:]):
+                    count = value if self.function == "count" else int(value is not None)
+                    if count:
+                        total = sums.get(field)
+                        found[Key(series["name"], tags, field)] = count, None if total is None else float(total)
+        return found
+
+    def _summed(self, fields):
+        # type: (Any) -> List[str]
+        return [field for field, kind in fields if self.sums and kind in NUMERIC]
+
+    def _text(self, is_current):
+        # type: (bool) -> str
+        """Measurements with the same fields share a statement. Before 1.0 there are no casts, and only microseconds are exact."""
+        groups = collections.defaultdict(list)  # type: Dict[Any, List[str]]
+        for measurement, fields in self.fields:
+            # A statement has one type for each field. An unknown type, or one that differs between shards, is None.
+            groups[fields, "" if all(kind for _field, kind in fields) else measurement].append(measurement)
+        cast = "::field" if is_current else ""
+        period = (self.first, self.last + 1, "") if is_current else (self.first // 1000, self.last // 1000 + 1, "u")
+        return ";".join(
+            "SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *".format(
+                ",".join(
+                    ["{0}({1}{2})".format(self.function, quote(field), cast) for field, _type in fields]
+                    + ["sum({0}{1})".format(quote(field), cast) for field in self._summed(fields)]
+                ),
+                ",".join("{0}.{1}".format(quote(self.policy), quote(name)) for name in measurements),
+                "time >= {0}{2} AND time < {1}{2}".format(*period),
+                "".join(
+                    " AND {0}{1}{2}".format(quote(tag), "::tag" if is_current else "", test) for tag, test in self.where
+                ),
+            )
+            for (fields, _own), measurements in groups.items()
+        )
+
+    def split(self, sample):
+        # type: (List[Key]) -> List[Tuple[Selection, List[Key]]]
+        """Return two selections that together equal this one, each with its part of the sample; none if it is a single key."""
+        if len(self.fields) > 1:
+            return [(self._replace(fields=part), _having(sample, "measurement", part)) for part in _halves(self.fields)]
+        measurement, fields = self.fields[0]
+        tag, pattern = _divider(sample)
+        if pattern:
+            matches = [bool(re.match(pattern, dict(key.tags).get(tag, ""))) for key in sample]
+            return [
+                (
+                    self._replace(where=self.where + ((tag, "{0}/{1}/".format("=~" if side else "!~", pattern)),)),
+                    [key for key, match in zip(sample, matches) if match == side],
+                )
+                for side in (True, False)
+            ]
+        parts = _halves(fields) if len(fields) > 1 else []
+        return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in parts]
+
+    def cut(self, moment):
+        # type: (int) -> List[Selection]
+        """Return the selections before and from a whole second; none if that is outside the range."""
+        moment -= moment % BILLION
+        return [self._replace(last=moment - 1), self._replace(first=moment)] if self.first < moment <= self.last else []
+
+
+def _halves(items):
+    # type: (Any) -> List[Any]
+    return [items[: len(items) // 2], items[len(items) // 2 :]]
+
+
+def _having(sample, attribute, pairs):
+    # type: (List[Key], str, Any) -> List[Key]
+    names = dict(pairs)
+    return [key for key in sample if getattr(key, attribute) in names]
+
+
+def _divider(sample):
+    # type: (List[Key]) -> Tuple[str, str]
+    """Return a tag and a short pattern that about half of the series match: some of the characters at one position of its value."""
+    series = {key.tags for key in sample}
+    columns = collections.defaultdict(collections.Counter)  # type: Dict[Tuple[str, int], Any]
+    for (tag, value), count in collections.Counter(pair for tags in series for pair in tags).items():
+        for at, character in enumerate(value):
+            columns[tag, at][character] += count
+    best = 0, "", ""
+    for (tag, at), column in sorted(columns.items()):
+        chosen, total = "", 0
+        for character, count in column.most_common():
+            if abs(2 * (total + count) - len(series)) < abs(2 * total - len(series)):
+                chosen, total = chosen + character, total + count
+        if total and at <= 1000:  # the most repetitions that Go accepts
+            characters = re.sub("[^0-9A-Za-z\x80-\uffff]", _escape, chosen)
+            best = max(best, (min(total, len(series) - total), tag, "(?s)^.{{{0}}}[{1}]".format(at, characters)))
+    return best[1], best[2]
+
+
+def _escape(match):
+    # type: (Any) -> str
+    return "\\x{0:02x}".format(ord(match.group())) if ord(match.group()) < 128 else match.group()
+
+
+def sample_of(shard):
+    # type: (Any) -> Tuple[List[Key], int]
+    """Return evenly spaced keys of a shard's files, and how many keys each of them stands for."""
+    stored, weight = [], 1  # type: List[bytes], int
+    for number, (key, _parts) in enumerate(shard.columns()):
+        if number % weight == 0:
+            stored.append(key)
+        if len(stored) == SAMPLE_SIZE:
+            stored, weight = stored[::2], 2 * weight
+    return [_parse(key) for key in stored], weight
+
+
+def _parse(key):
+    # type: (bytes) -> Key
+    series, _separator, field = key.partition(keys.SEPARATOR)
+    measurement, pairs = keys.parse_series(series)
+    tags = [(name.decode("utf-8", "replace"), value.decode("utf-8", "replace")) for name, value in pairs]
+    speakable = tuple(pair for pair in tags if not UNSPEAKABLE.search(pair[0]))
+    return Key(measurement.decode("utf-8", "replace"), speakable, field.decode("utf-8", "replace"))
