@@ -15,8 +15,9 @@ short_description: Check the files of a running InfluxDB for damage that a resta
 version_added: 0.1.0
 description:
   - Checks every block of every TSM file, the tombstones, the WAL, C(meta.db), and the headers of tsi1 indexes and series files.
+  - Looks for data that the server holds in memory only, because of a missing WAL segment, a damaged index log or a symbolic link.
   - Then queries the series and fields, to learn what the running version does not serve.
-  - Runs on the node at low I/O priority and needs only Python there. The database C(_internal) is not checked.
+  - Runs on the node at low I/O priority and needs only Python there. Of the database C(_internal), only the series file is checked.
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
@@ -55,6 +56,10 @@ unserved:
   returned: success
   type: list
   elements: str
+conflicts:
+  description: By tsi1 shard, a field that it stores in two types. Such a shard stops opening if its index is rebuilt.
+  returned: success
+  type: dict
 skipped:
   description: Deprecated alias of RV(not_compared). Ansible reserves this name.
   returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when

@@ -74,6 +74,12 @@ next:
     free_bytes:
       description: The free disk space.
       type: int
+    linked_bytes:
+      description: The hard-linked files. They take no space until the server compacts or drops them.
+      type: int
+    spare_bytes:
+      description: The free space on the data's disk after the copies, less a reserve.
+      type: int
     fits:
       description: Whether the free space is enough.
       type: bool

@@ -73,9 +73,7 @@ def service_directories(backup):
     found = []  # type: List[str]
     for swap in _named(backup, r"swap(\.\d+)?$"):
         before = read_json(os.path.join(swap, "before.json"))
-        found += [
-            entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)
-        ]
+        found += [entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)]
     for snapshot in children(os.path.join(backup, "snapshots")):
         found += read_json(os.path.join(snapshot, "manifest.json")).get("dirs", {}).values()
         parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
@@ -107,9 +105,7 @@ def _in_backup(backup):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         others.append(os.path.join(backup, "proved.json"))
     parts = [path for directory in [backup] + swaps for path in children(directory) if path not in others]
-    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [
-        Item(NEWER_DATA, path) for path in newer
-    ]
+    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [Item(NEWER_DATA, path) for path in newer]
 
 
 def _beside(directory):
@@ -122,11 +118,7 @@ def _beside(directory):
             yield Item("backup", path)
         elif suffix == KEPT:
             conversion = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
-            yield Item(
-                "converted-shards",
-                path,
-                kept="the shard conversion is not verified" if conversion.is_unverified() else "",
-            )
+            yield Item("converted-shards", path, kept="the shard conversion is not verified" if conversion.is_unverified() else "")
         elif _MOVED_BY_ROLLBACK.match(suffix):
             yield Item(NEWER_DATA, path)
         elif suffix == ".dbfleet-aside":

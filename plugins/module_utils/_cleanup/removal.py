@@ -37,9 +37,7 @@ def clean(params, check_mode):
     """Return the result of node_cleanup. Raises FleetError, with that result, if the node still needs its backups."""
     for path in [params["state_dir"]] + params["data_dirs"]:
         if not os.path.isabs(path) or os.path.realpath(os_path(path)) == os.sep:
-            raise FleetError(
-                "'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path"
-            )
+            raise FleetError("'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path")
     state_dir = os.path.realpath(os_path(params["state_dir"]))
     if not os.path.isdir(state_dir):
         return _result([], [], [])
@@ -66,9 +64,7 @@ def _exclusive(state_dir):
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except EnvironmentError:
-            raise FleetError(
-                "Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked"
-            )
+            raise FleetError("Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked")
         yield
     finally:
         os.close(descriptor)
@@ -156,11 +152,7 @@ def _record(state_dir, changes, directories, backups):
     """Withdraw the backups before the first file goes, so that no rollback starts on half of one."""
     path = os.path.join(state_dir, RECORD)
     known = read_json(path).get("changes", [])
-    write_json(
-        path,
-        {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]},
-        durable=True,
-    )
+    write_json(path, {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]}, durable=True)
     for backup in backups:
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
 
@@ -173,9 +165,7 @@ def _remove(items, backups):
             if item.kind != "staged":
                 _remove_empty_parents(part, item.path)
     for backup in backups:
-        if not any(
-            map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))
-        ):
+        if not any(map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))):
             remove_entry(backup)
         else:
             # The next attempt renames a backup that has this directory, and deletes any other (copies.retire_attempt).

@@ -53,11 +53,7 @@ class StorageHooks(Hooks):
         first = not os.path.exists(self.guard.functions)
         changed = self.new >= COMPACTS_SINCE and self.guard.install()
         if changed and first:
-            note(
-                "series file compaction at startup is disabled by {0}, loaded from {1}".format(
-                    self.guard.functions, self.guard.loader
-                )
-            )
+            note("series file compaction at startup is disabled by {0}, loaded from {1}".format(self.guard.functions, self.guard.loader))
         return changed
 
     def restore_service(self, restarts):

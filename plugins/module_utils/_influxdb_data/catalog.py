@@ -95,11 +95,7 @@ def shown(api):
     """Return the objects that a server lists, by their names in messages."""
     metadata = native(read_metadata(api))
     found = set(dict(_user_items(metadata["users"])))
-    found.update(
-        SHARD.format(one["database"], one["policy"], one["id"])
-        for one in native(read_shards(api))
-        if one["database"] != INTERNAL
-    )
+    found.update(SHARD.format(one["database"], one["policy"], one["id"]) for one in native(read_shards(api)) if one["database"] != INTERNAL)
     for database in [one for one in metadata["databases"] if one["name"] != INTERNAL]:
         name = database["name"]
         found.add(DATABASE.format(name))

@@ -10,8 +10,9 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, placement, serving
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, memory, placement, serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import ScreeningProbes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
@@ -34,18 +35,24 @@ class Check(job.Job):
         # type: () -> List[str]
         listed = self.listed_shards()
         paths = [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
-        self.state.update(unserved=[], damage=self.metadata_disagreements())
+        self.state.update(unserved=[], conflicts={}, damage=self.metadata_disagreements())
+        removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
+        in_memory = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
+        damaged = {path for path, _sentence in in_memory}
+        damaged.update(path for path in paths if any(os.sep + path + os.sep in sentence for sentence in removed))
         self.state["baseline"] = {
             "level": self.params["level"],
             "expiry": {path: listed[path] for path in paths},
-            "removed": job.persistent(lambda: integrity.removed_while_open(self.dirs)),
+            "removed": removed,
             "files": {},
-            "damaged": [],
+            "damaged": sorted(damaged),
             "unserved": {},
+            "unserved_names": {},
         }
-        self.state["damage"] += self.state["baseline"]["removed"]
-        for database in sorted({path.split(os.sep)[0] for path in paths}):
-            self.state["damage"] += self._damage(integrity.check_series_file, os.path.join(self.dirs["data"], os_path(database)))
+        self.state["damage"] += removed + sorted({sentence for _path, sentence in in_memory})
+        # A start opens the series file of every directory, also those of _internal and of dropped databases.
+        for database in [os.path.join(self.dirs["data"], name) for name in list_dir(self.dirs["data"])]:
+            self.state["damage"] += self._damage(integrity.check_series_file, database) if os.path.isdir(database) else []
         return paths
 
     def _damage(self, check, path):
@@ -64,7 +71,8 @@ class Check(job.Job):
         # type: (str) -> None
         damage = self._damage(self._check_shard, path)
         self.state["damage"] += damage
-        self.state["baseline"]["damaged"] += [path] if damage else []
+        if damage and path not in self.state["baseline"]["damaged"]:
+            self.state["baseline"]["damaged"].append(path)
 
     def _check_shard(self, path):
         # type: (str) -> None
@@ -73,12 +81,31 @@ class Check(job.Job):
             integrity.check_index(live.data_dir)
             if live.incomplete:
                 raise live.incomplete[0]
+            self._check_types(path, live)
             for name in shards.names(live.data_dir, ".tsm.bad"):
                 self.state["unserved"].append("The server set {0} aside as corrupt".format(path_text(os.path.join(live.data_dir, name))))
             unserved = self.unserved(path, live) if self._may_be_unserved(path, live) else {}
         if unserved:
             self.state["baseline"]["unserved"][path] = {name: len(failures) for name, failures in unserved.items()}
+            self.state["baseline"]["unserved_names"][path] = serving.pack_names(unserved)
             self.state["unserved"].append("Shard {0}, {1}".format(path, serving.describe(unserved[min(unserved)][0])))
+
+    def _check_types(self, path, live):
+        # type: (str, shards.Shard) -> None
+        """Every start rebuilds the field index of an inmem shard. A shard that is closed already has nothing to lose."""
+
+        def look():
+            # type: () -> List[str]
+            with shards.Shard(self.dirs, os_path(path)) as fresh:
+                return integrity.type_conflicts(fresh)
+
+        conflicts = job.persistent(look, self.pause) if integrity.type_conflicts(live) else []
+        if not conflicts or path not in (memory.open_shards(self.api) or ()):
+            return
+        present = set(list_dir(live.data_dir))
+        if "index" not in present or not present & {field_index.INDEX, field_index.LOG}:
+            raise Damaged(live.data_dir, "a restart does not open it, because " + conflicts[0])
+        self.state["conflicts"][path] = conflicts[0]
 
     def _may_be_unserved(self, path, live):
         # type: (str, shards.Shard) -> bool
@@ -102,6 +129,6 @@ class Check(job.Job):
 
     def end(self):
         # type: () -> Dict[str, Any]
-        result = {name: self.state[name] for name in ("damage", "unserved", "baseline")}
+        result = {name: self.state[name] for name in ("damage", "unserved", "conflicts", "baseline")}
         result["not_compared"] = self.state["skipped"]
         return dict(result, snapshot=placement.plan(self.dirs, self.backup_dir))

@@ -19,16 +19,17 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procf
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import open_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged, parsing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SERIES_SEGMENT = re.compile(r"^[0-9a-f]{4}$")
+TYPES = ("float", "integer", "boolean", "string", "unsigned")
 
 
 def is_internal(shard):
@@ -75,6 +76,33 @@ def check_index(shard_dir):
                 raise Damaged(partition, "its file {0} is missing".format(name))
             if name.endswith(".tsi"):
                 _check_marks(os.path.join(partition, name), b"TSI1", b"\0\1")
+
+
+def type_conflicts(shard):
+    # type: (Any) -> List[str]
+    """Describe the fields that a shard stores in two types. A server that has to rebuild the field index does not open such a shard."""
+    first = {}  # type: Dict[Tuple[bytes, bytes], int]
+    mixed = {}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
+    for key, kind in shard.types():
+        name = _field_of(key)
+        if first.setdefault(name, kind) != kind:
+            mixed[name] = {}
+    for key, parts in shard.columns() if mixed else ():
+        for part in parts if _field_of(key) in mixed else ():
+            if column.first_point([part]):  # a dropped field may be written again with another type
+                kind = wal.last_type(part[1]) - 1 if part[0] is None else column.blocks([part])[0].content()[0]
+                mixed[_field_of(key)].setdefault(kind, key)
+    return [
+        " but ".join("{0} is {1}".format(keys.describe(key), TYPES[kind]) for kind, key in sorted(examples.items()))
+        for _name, examples in sorted(mixed.items())
+        if len(examples) > 1
+    ]
+
+
+def _field_of(key):
+    # type: (bytes) -> Tuple[bytes, bytes]
+    series, _separator, field = key.partition(keys.SEPARATOR)
+    return keys.COMMA.split(series, maxsplit=1)[0] if b"\\" in series else series.partition(b",")[0], field
 
 
 def check_series_file(database_dir):

@@ -134,12 +134,12 @@ class Job(object):
         """The newest shards come first, while clients have changed them least."""
         self.state.update(skipped=[], unqueryable=0)
         shards = sorted(self.begin(), key=lambda path: int(os.path.basename(path)))
-        indexed = {os.path.dirname(path) for path in shards if self._has_series_ids(os_path(path))}
+        indexed = {os.path.dirname(path) for path in shards if self.has_series_ids(os_path(path))}
         sizes = [self._size(os_path(path)) for path in shards]
         self.state["todo"] = [[path, None] for path in sorted(indexed)] + [list(pair) for pair in zip(shards, sizes)]
         self.state["progress"] = {"shards_total": len(shards), "shards_done": 0, "bytes_total": sum(sizes), "bytes_done": 0}
 
-    def _has_series_ids(self, path):
+    def has_series_ids(self, path):
         # type: (str) -> bool
         """Return whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
         wanted = (os.path.join(path, "index"), os.path.join(path.split(os.sep)[0], "_series"))

@@ -71,7 +71,7 @@ def usage(top):
 
 def plan(dirs, backup_dir):
     # type: (Dict[str, str], str) -> Dict[str, Any]
-    """Describe the snapshot that would be taken now: mode, path, bytes, copied_bytes, free_bytes, fits."""
+    """Describe the snapshot that would be taken now, as influxdb_snapshot_info documents it."""
     mounts, target = Mounts(), external_parent(dirs["data"], backup_dir) or backup_dir
     linked = unlinkable = mutable = 0
     for directory, immutable, other in usage(dirs["data"]):
@@ -83,11 +83,14 @@ def plan(dirs, backup_dir):
     in_backup = sum(size for part in ("wal", "meta") for _directory, _immutable, size in usage(dirs[part]))
     needs = {backup_dir: in_backup}
     needs[target] = needs.get(target, 0) + mutable + unlinkable
+    disk = free_space(dirs["data"])
     return {
         "mode": "copy" if unlinkable or not mounts.can_link(dirs["data"], target) else "link",
         "path": path_text(target),
         "bytes": linked + sum(needs.values()),
         "copied_bytes": sum(needs.values()),
         "free_bytes": min(free_space(path)["free"] for path in needs),
+        "linked_bytes": linked,
+        "spare_bytes": max(0, disk["free"] - RESERVE - sum(size for path, size in needs.items() if free_space(path)["device"] == disk["device"])),
         "fits": all(free_space(path)["free"] >= size + RESERVE for path, size in needs.items()),
     }

@@ -9,9 +9,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
 import itertools
 
-from ansible.module_utils.common.text.converters import to_native
+from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
@@ -25,13 +26,17 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Failure = collections.namedtuple("Failure", ["series", "measurement", "field", "time", "value", "problem"])
-"""A stored value that the server does not return. problem: what it does instead."""
+Failure = collections.namedtuple("Failure", ["series", "measurement", "field", "time", "value", "problem", "is_series", "is_field"])
+"""A stored value that the server does not return. problem: what it does instead.
+
+is_series, is_field: the server returned nothing of this series, or of this field in the whole measurement.
+"""
 
 PROBES_PER_REQUEST = 1000
 SERIES_PER_STATEMENT = 100
-FAILURES_PER_MEASUREMENT = 100
-"""After so many, the rest of a measurement is not queried: it is clearly not served."""
+CONFIRMED_ALONE = 100
+"""After so many failures, a measurement gets statements of its own, and a series that they do not return is not queried again."""
+DIGEST = 12
 
 
 def describe(failure):
@@ -39,6 +44,31 @@ def describe(failure):
     return 'series "{0}", field "{1}" at {2}: {3}'.format(
         keys.printable(failure.series), to_native(failure.field), format_time(failure.time), failure.problem
     )
+
+
+def pack_names(unserved):
+    # type: (Dict[str, List[Failure]]) -> str
+    """Return the digests of what is not served. A later check may query another field of such a series, or another series of a field."""
+    digests = set()
+    for failure in itertools.chain(*unserved.values()):
+        key, series, field = _digests(failure)
+        digests.update([series if failure.is_series else key] + ([field] if failure.is_field else []))
+    return "".join(sorted(digests))
+
+
+def newly_unserved(unserved, packed):
+    # type: (Dict[str, List[Failure]], str) -> Dict[str, List[Failure]]
+    """Return the failures that a result of pack_names does not cover."""
+    known = {packed[at : at + DIGEST] for at in range(0, len(packed), DIGEST)}
+    new = {name: [one for one in found if known.isdisjoint(_digests(one))] for name, found in unserved.items()}
+    return {name: found for name, found in new.items() if found}
+
+
+def _digests(failure):
+    # type: (Failure) -> List[str]
+    field = to_bytes(failure.field)
+    names = (failure.series + keys.SEPARATOR + field, failure.series, to_bytes(failure.measurement) + b"\n" + field)
+    return [hashlib.sha256(name).hexdigest()[:DIGEST] for name in names]
 
 
 class ShardQueries(object):
@@ -54,6 +84,7 @@ class ShardQueries(object):
         self._policy = policy
         self._size = PROBES_PER_REQUEST if api.version >= [1, 0] else SERIES_PER_STATEMENT
         self._failed = collections.Counter()  # type: Dict[str, int]
+        self._served = set()  # type: Set[Tuple[str, str]]
         self._tag, self._field = (u"::tag", u"::field") if api.version >= [1, 0] else (u"", u"")
 
     def run(self, probes):
@@ -62,19 +93,21 @@ class ShardQueries(object):
         for batch in iter(lambda: list(itertools.islice(wanted, self._size)), []):
             self._query(batch)
         self.unqueryable = probes.unqueryable
+        self.failures = [one._replace(is_field=(one.measurement, one.field) not in self._served) for one in self.failures]
         return self
 
     def _is_wanted(self, measurement):
         # type: (str) -> bool
         """Versions before 0.13 do not find a measurement with a space or comma in its name after a restart."""
         is_hidden = tuple(self._api.version) < NAMES_KEPT_SINCE and (u" " in measurement or u"," in measurement)
-        return not is_hidden and not self.limited and self._failed[measurement] < FAILURES_PER_MEASUREMENT
+        return not is_hidden and not self.limited
 
     def _query(self, batch):
         # type: (List[Probe]) -> None
         """A shared statement may return an earlier point, written just now or from an overlapping shard. Such a probe is repeated alone."""
+        failing = {name for name, count in self._failed.items() if count >= CONFIRMED_ALONE}
         try:
-            rows = self._rows(self._statements(batch))
+            rows = self._rows(self._statements(batch, failing))
         except QueryFailed as failure:
             if len(batch) > 1:
                 half = len(batch) // 2
@@ -82,9 +115,13 @@ class ShardQueries(object):
                 for part in (batch[:half], batch[half:]):
                     self._query([probe for probe in part if self._is_wanted(probe.measurement)])
                 return
-            rows = {}
+            rows, failing = {}, set()
+        returned = {name[:2] for name in rows} if failing else ()
         for probe in batch:
-            if _mismatches(probe, rows) and self._is_wanted(probe.measurement):
+            found = _mismatches(probe, rows)
+            if not found or (probe.measurement in failing and (probe.measurement, probe.tags) not in returned):
+                self._record(probe, found)
+            elif self._is_wanted(probe.measurement):
                 self._query_alone(probe)
 
     def _query_alone(self, probe):
@@ -96,8 +133,16 @@ class ShardQueries(object):
                 self.limited.add(failure.error)
                 return
             found = [(field, "the query fails with " + failure.error) for field in sorted(probe.values)]
-        self._failed[probe.measurement] += len(found)
-        self.failures += [Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why) for field, why in found]
+        self._record(probe, found)
+
+    def _record(self, probe, mismatches):
+        # type: (Probe, List[Tuple[str, str]]) -> None
+        failed = dict(mismatches)
+        self._served.update((probe.measurement, field) for field in probe.values if field not in failed)
+        for field, why in mismatches:
+            is_series = len(failed) == len(probe.values)
+            self._failed[probe.measurement] += 1
+            self.failures.append(Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why, is_series, False))
 
     def _rows_of(self, probe):
         # type: (Probe) -> Dict[Any, List[Dict[str, Any]]]
@@ -112,22 +157,22 @@ class ShardQueries(object):
             tags.setdefault(row["tagKey"], [u""])
         return self._rows([self._select([field], [probe.measurement], self._where(tags), [probe.time]) for field in probe.values])
 
-    def _statements(self, batch):
-        # type: (List[Probe]) -> List[str]
-        """Series with the same fields and tag keys share a statement, and so do measurements with the same series."""
+    def _statements(self, batch, separate):
+        # type: (List[Probe], Set[str]) -> List[str]
+        """Series with the same fields and tag keys share a statement, and so do measurements with the same series, unless separate."""
         groups = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
         shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
         for probe in batch:
             shape = tuple(sorted(probe.values)), None if probe.is_first else probe.time
             groups[shape, probe.measurement, tuple(name for name, _value in probe.tags)].append(probe)
-        for (shape, _measurement, names), members in groups.items():
+        for (shape, measurement, names), members in groups.items():
             for start in range(0, len(members), SERIES_PER_STATEMENT):
                 chunk = members[start : start + SERIES_PER_STATEMENT]
                 tags = {name: sorted({probe.tags[index][1] for probe in chunk}) for index, name in enumerate(names)}
-                shared[shape, self._where(tags)] += chunk
+                shared[shape, self._where(tags), measurement in separate and measurement] += chunk
         return [
             self._select(shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members])
-            for (shape, where), members in shared.items()
+            for (shape, where, _own), members in shared.items()
         ]
 
     def _where(self, tags):

@@ -38,6 +38,8 @@ PARTS = ("wal", "data", "meta")
 
 CHECKED = "checked.json"
 """In the backup directory: the baseline that influxdb_data_check returned before the change."""
+CHECKED_ROLLBACK = "checked-rollback.json"
+"""The same before a requested rollback of a verified upgrade."""
 VERDICTS = ("proved.json", "accepted.json")
 UPGRADE_VERDICT = "upgrade-verdict.json"
 """What the upgrade's verdict is renamed to when a rollback begins."""

@@ -15,6 +15,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import is_compacted
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
     catalog,
@@ -36,6 +37,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAX_DIFFERENCES = 50
+FORMER_CAP = 100
+"""Baselines without unserved_names have only the number of failures in each measurement, and stopped counting here."""
 
 
 class Verification(job.Job):
@@ -49,6 +52,9 @@ class Verification(job.Job):
         self.snapshots = snapshot.unverified(self.backup_dir)
         self.periods = [Period(one) for one in self.snapshots]
         self.is_rollback = os.path.exists(os.path.join(self.backup_dir, snapshot.UPGRADE_VERDICT))
+        is_restored = any(one.manifest["purpose"] == snapshot.RESTORE for one in self.snapshots)
+        later = read_json(os.path.join(self.backup_dir, snapshot.CHECKED_ROLLBACK)) if self.is_rollback and not is_restored else {}
+        self.baselines = [self.checked, later]
 
     def begin(self):
         # type: () -> List[str]
@@ -106,8 +112,13 @@ class Verification(job.Job):
 
     def _check_serving(self, path, live):
         # type: (str, Shard) -> List[str]
-        before = self.checked.get("unserved", {}).get(path, {})
-        worse = {name: found for name, found in self.unserved(path, live).items() if len(found) > before.get(name, 0)}
+        worse = self.unserved(path, live)
+        for baseline in self.baselines:
+            if "unserved_names" in baseline:
+                worse = serving.newly_unserved(worse, baseline["unserved_names"].get(path, ""))
+            else:
+                counts = baseline.get("unserved", {}).get(path, {})
+                worse = {name: found for name, found in worse.items() if counts.get(name, 0) < min(len(found), FORMER_CAP)}
         if not worse:
             return []
         first = serving.describe(worse[min(worse)][0])
@@ -115,7 +126,7 @@ class Verification(job.Job):
 
     def policy(self, path):
         # type: (str) -> None
-        before = self.checked.get("unserved", {}).get(path, {})
+        before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(path, {})}
         examples = [example for name, example in sorted(self.wrong_tags(path).items()) if name not in before]
         self.state["differences"][path] = ["The index of {0} is wrong: {1}".format(path, example) for example in examples]
 
@@ -133,10 +144,28 @@ class Verification(job.Job):
         if has_metadata:
             self._add_metadata(record)
         self._add_shards(record, has_metadata)
+        record["differences"] += self._compactions()
         self._add_caveats(record)
         record["sentence"] = _sentence(record)
         del record["differences"][MAX_DIFFERENCES:]
         return {"comparison": record, "needs_fingerprint": not (has_metadata and has_baseline)}
+
+    def _known(self, problem):
+        # type: (str) -> List[str]
+        return sorted({path for baseline in self.baselines for path in baseline.get(problem, ())})
+
+    def _compactions(self):
+        # type: () -> List[str]
+        """The guard works only in bash, and the harm of a compaction shows only when clients create new series."""
+        if not self.snapshots or self.params["cluster"]:
+            return []
+        indexed = {path.split(os.sep)[0] for path in map(os_path, self.listed_shards()) if self.has_series_ids(path)}
+        return [
+            "The start script compacted the series file of {0}, so its tsi1 index will select wrong series; "
+            "remove buildtsi -compact-series-file from the script, or run the script with bash".format(path_text(name))
+            for name in sorted(indexed)
+            if is_compacted(os.path.join(self.dirs["data"], name)) and not is_compacted(os.path.join(self.snapshots[-1].dirs["data"], name))
+        ]
 
     def _add_metadata(self, record):
         # type: (Dict[str, Any]) -> None
@@ -155,7 +184,7 @@ class Verification(job.Job):
         """A shard that the server no longer lists was dropped or has expired. The metadata comparison decides whether that is a loss."""
         listed = self.listed_shards()
         unlisted = [path for path in self.state["shards"] if path not in listed]
-        damaged = [path for path in self.checked.get("damaged", ()) if path in listed and path in self.state["differences"]]
+        damaged = [path for path in self._known("damaged") if path in listed and path in self.state["differences"]]
         excluded = set(unlisted + damaged)
         record["differences"] += [one for path, found in sorted(self.state["differences"].items()) if path not in excluded for one in found]
         if not has_metadata:
@@ -198,8 +227,8 @@ class Verification(job.Job):
             record["partial_accepted"] = False
         elif not self.snapshots:
             record["notes"].append("The server was not restarted")
-        if self.checked.get("unserved"):
-            places = name_list(sorted(self.checked["unserved"]), 5)
+        if self._known("unserved"):
+            places = name_list(self._known("unserved"), 5)
             record["notes"].append("Data that was already not served before the change is compared in the files only: {0}".format(places))
         if self.state["unqueryable"]:
             record["notes"].append("Series and fields whose names InfluxQL cannot express are compared in the files only")

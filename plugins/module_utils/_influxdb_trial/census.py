@@ -62,7 +62,7 @@ def listed_shards(api):
     """Return a selection without fields for each shard."""
     return [
         Selection(
-            to_native("{database}/{policy}/{id}".format(**one)),
+            to_native(u"{database}/{policy}/{id}".format(**one)),
             to_text(one["database"]),
             to_text(one["policy"]),
             max(-LATEST, parse_time(one["start"])),
@@ -186,15 +186,15 @@ class Census(object):
                 self._fields[database, policy] = self._show_fields(database, policy)
             except QueryFailed as failure:
                 self._fields[database, policy] = ()
-                self.skip(to_native("{0}/{1}".format(database, policy)), failure)
+                self.skip(to_native(u"{0}/{1}".format(database, policy)), failure)
         return self._fields[database, policy]
 
     def _show_fields(self, database, policy):
         # type: (str, str) -> Any
         """From 1.5 the empty name stands for all measurements. With /.*/ the server scans all of them once for each."""
         types = collections.defaultdict(dict)  # type: Dict[str, Dict[str, Optional[str]]]
-        source = "{0}.{1}".format(quote(policy), '""' if self._api.version >= [1, 5] else "/.*/")
-        for row in self._api.query("SHOW FIELD KEYS FROM " + source, database):
+        source = u"{0}.{1}".format(quote(policy), u'""' if self._api.version >= [1, 5] else u"/.*/")
+        for row in self._api.query(u"SHOW FIELD KEYS FROM " + source, database):
             field, kind = row["fieldKey"], row.get("fieldType")
             if not UNSPEAKABLE.search(row["_name"] + field):
                 known = types[row["_name"]]

@@ -27,10 +27,7 @@ MEMORY_RESERVE = 256 * MIB
 DISK_RESERVE = 512 * MIB
 """A trial starts only if it leaves the reserves to production, and is stopped when half of one is used up."""
 
-CONTAINER_LIMITS = (
-    ("memory.max", "memory.stat", "anon"),
-    ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"),
-)
+CONTAINER_LIMITS = (("memory.max", "memory.stat", "anon"), ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"))
 """For cgroup v2 and v1: the file with the limit, and the file and key with the usage."""
 
 
@@ -64,9 +61,7 @@ def process_memory(pid):
     pages = read_text("/proc/{0}/statm".format(pid)).split() if pid else []
     if not pages:
         return 0
-    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + _numbers("/proc/{0}/status".format(pid)).get(
-        "VmSwap", 0
-    )
+    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + _numbers("/proc/{0}/status".format(pid)).get("VmSwap", 0)
 
 
 def memory_limit(requested, production, available, reserve):

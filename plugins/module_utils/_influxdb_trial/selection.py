@@ -57,19 +57,19 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         groups = collections.defaultdict(list)  # type: Dict[Any, List[str]]
         for measurement, fields in self.fields:
             # A statement has one type for each field. An unknown type, or one that differs between shards, is None.
-            groups[fields, "" if all(kind for _field, kind in fields) else measurement].append(measurement)
-        cast = "::field" if is_current else ""
-        period = (self.first, self.last + 1, "") if is_current else (self.first // 1000, self.last // 1000 + 1, "u")
-        return ";".join(
-            "SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *".format(
-                ",".join(
-                    ["{0}({1}{2})".format(self.function, quote(field), cast) for field, _type in fields]
-                    + ["sum({0}{1})".format(quote(field), cast) for field in self._summed(fields)]
+            groups[fields, u"" if all(kind for _field, kind in fields) else measurement].append(measurement)
+        cast = u"::field" if is_current else u""
+        period = (self.first, self.last + 1, u"") if is_current else (self.first // 1000, self.last // 1000 + 1, u"u")
+        return u";".join(
+            u"SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *".format(
+                u",".join(
+                    [u"{0}({1}{2})".format(self.function, quote(field), cast) for field, _type in fields]
+                    + [u"sum({0}{1})".format(quote(field), cast) for field in self._summed(fields)]
                 ),
-                ",".join("{0}.{1}".format(quote(self.policy), quote(name)) for name in measurements),
-                "time >= {0}{2} AND time < {1}{2}".format(*period),
-                "".join(
-                    " AND {0}{1}{2}".format(quote(tag), "::tag" if is_current else "", test) for tag, test in self.where
+                u",".join(u"{0}.{1}".format(quote(self.policy), quote(name)) for name in measurements),
+                u"time >= {0}{2} AND time < {1}{2}".format(*period),
+                u"".join(
+                    u" AND {0}{1}{2}".format(quote(tag), u"::tag" if is_current else u"", test) for tag, test in self.where
                 ),
             )
             for (fields, _own), measurements in groups.items()
@@ -83,10 +83,10 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         measurement, fields = self.fields[0]
         tag, pattern = _divider(sample)
         if pattern:
-            matches = [bool(re.match(pattern, dict(key.tags).get(tag, ""))) for key in sample]
+            matches = [bool(re.match(pattern, dict(key.tags).get(tag, u""))) for key in sample]
             return [
                 (
-                    self._replace(where=self.where + ((tag, "{0}/{1}/".format("=~" if side else "!~", pattern)),)),
+                    self._replace(where=self.where + ((tag, u"{0}/{1}/".format(u"=~" if side else u"!~", pattern)),)),
                     [key for key, match in zip(sample, matches) if match == side],
                 )
                 for side in (True, False)
@@ -120,21 +120,21 @@ def _divider(sample):
     for (tag, value), count in collections.Counter(pair for tags in series for pair in tags).items():
         for at, character in enumerate(value):
             columns[tag, at][character] += count
-    best = 0, "", ""
+    best = 0, u"", u""
     for (tag, at), column in sorted(columns.items()):
-        chosen, total = "", 0
+        chosen, total = u"", 0
         for character, count in column.most_common():
             if abs(2 * (total + count) - len(series)) < abs(2 * total - len(series)):
                 chosen, total = chosen + character, total + count
         if total and at <= 1000:  # the most repetitions that Go accepts
-            characters = re.sub("[^0-9A-Za-z\x80-\uffff]", _escape, chosen)
-            best = max(best, (min(total, len(series) - total), tag, "(?s)^.{{{0}}}[{1}]".format(at, characters)))
+            characters = re.sub(u"[^0-9A-Za-z\x80-\uffff]", _escape, chosen)
+            best = max(best, (min(total, len(series) - total), tag, u"(?s)^.{{{0}}}[{1}]".format(at, characters)))
     return best[1], best[2]
 
 
 def _escape(match):
     # type: (Any) -> str
-    return "\\x{0:02x}".format(ord(match.group())) if ord(match.group()) < 128 else match.group()
+    return u"\\x{0:02x}".format(ord(match.group())) if ord(match.group()) < 128 else match.group()
 
 
 def sample_of(shard):

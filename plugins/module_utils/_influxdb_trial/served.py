@@ -202,7 +202,7 @@ class Loss(object):
         # type: (str) -> str
         if not self.shard:
             return "{0} is gone".format(self.first)
-        series = ",".join([self.first.measurement] + ["=".join(pair) for pair in self.first.tags])
+        series = u",".join([self.first.measurement] + [u"=".join(pair) for pair in self.first.tags])
         missing = "{0} of {1} {2} are missing".format(self.values, self.served, unit)
         problems = ([missing] if self.values else []) + (["values have changed"] if self.has_changed else [])
         return 'Shard {0}, measurement "{1}": {2}, first in series "{3}", field "{4}"'.format(

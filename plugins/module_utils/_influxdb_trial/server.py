@@ -53,9 +53,7 @@ def environment(unit, home, config):
     # type: (Dict[str, str], str, str) -> Dict[str, str]
     """Return the unit's variables with the overrides of a trial. config: the text of the configuration."""
     found = dict(unit, PATH=PATH, HOME=home, TMPDIR=home, **rehearsal.isolating_environment(home))
-    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(
-        config.count("[[") + 1
-    )
+    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(config.count("[[") + 1)
     found.update(("INFLUXDB_{0}_ENABLED".format(name), "false") for name in disabled)
     for section in ("COORDINATOR", "CLUSTER"):
         found.update(("INFLUXDB_{0}_{1}".format(section, name), value) for name, value in UNLIMITED.items())
@@ -93,13 +91,7 @@ class Server(object):
         self._started = monotonic()
         with open(self._log, "wb") as log:
             self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-                argv,
-                stdout=log,
-                stderr=log,
-                env=environ,
-                cwd=os.path.dirname(program),
-                close_fds=False,
-                preexec_fn=self._confine,
+                argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(program), close_fds=False, preexec_fn=self._confine
             )
         os.close(descriptor)
 
@@ -118,11 +110,7 @@ class Server(object):
         except ValueError:  # a container may not raise its hard limit
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         rehearsal.become(self._owner)
-        for kind, limit in (
-            (resource.RLIMIT_CORE, 0),
-            (resource.RLIMIT_STACK, THREAD_STACK),
-            (resource.RLIMIT_DATA, self._limit),
-        ):
+        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, self._limit)):
             resource.setrlimit(kind, (limit, limit))
 
     def wait(self):
@@ -135,9 +123,7 @@ class Server(object):
                 line = more if line.endswith("\n") else line + more
                 address = rehearsal.HTTP_ADDRESS.search(line) or address
                 if monotonic() - self._started > self._params["ready_timeout"]:
-                    raise FleetError(
-                        "The trial server did not start within {0} seconds".format(self._params["ready_timeout"])
-                    )
+                    raise FleetError("The trial server did not start within {0} seconds".format(self._params["ready_timeout"]))
                 if not more:
                     self.ensure_running(0)
                     time.sleep(rehearsal.PAUSE)

@@ -77,9 +77,7 @@ class Supervisor(object):
     def _is_wanted(self):
         # type: () -> bool
         lease = status(self._workspace.lease, True)
-        is_current = (
-            lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
-        )
+        is_current = lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
         return is_current and not self._is_terminated
 
     def _supervise(self):

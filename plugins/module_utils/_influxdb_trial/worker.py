@@ -130,10 +130,7 @@ class Worker(object):
         # type: () -> None
         checked = self._complete("data check", Check(self._params))
         if checked["damage"] and not self._params["accept_damage"]:
-            raise FleetError(
-                "Production's files are damaged: " + name_list(checked["damage"], 3),
-                remedy="repair them before any restart",
-            )
+            raise FleetError("Production's files are damaged: " + name_list(checked["damage"], 3), remedy="repair them before any restart")
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
         self._params["exclude"] = self._params["exclude"] + checked["baseline"]["damaged"]
 

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import contextlib
 import errno
+import itertools
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -142,6 +143,12 @@ class Shard(object):
         if not self._log.is_empty():
             streams.append((key, (None, log, b"")) for key, log in self._log.items())
         return merged(streams)
+
+    def types(self):
+        # type: () -> Iterator[Tuple[bytes, int]]
+        """Yield the keys of each file and of the WAL with their type in TSM numbering, whether or not they are deleted."""
+        logged = ((key, wal.last_type(log) - 1) for key, log in self._log.items())
+        return itertools.chain(*[source.index(True) for source in self.files] + [(pair for pair in logged if pair[1] >= 0)])
 
     def _parts(self, source):
         # type: (tsm_file.TsmFile) -> Iterator[Tuple[bytes, Any]]

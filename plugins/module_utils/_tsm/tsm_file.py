@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encodi
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged, parsing
 
 try:
-    from typing import Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -76,9 +76,9 @@ class TsmFile(object):
         # type: () -> int
         return self._index_end - self._index_start
 
-    def index(self):
-        # type: () -> Iterator[Tuple[bytes, bytes]]
-        """Yield each key with its packed ENTRY records. Only one iteration may be in progress at a time."""
+    def index(self, types=False):
+        # type: (bool) -> Iterator[Tuple[bytes, Any]]
+        """Yield each key with its packed ENTRY records, or with the type of its values. Only one iteration may be in progress at a time."""
         left, previous, read = self.index_bytes(), b"", self._index.read
         self._index.seek(self._index_start)
         with parsing(self.path):
@@ -93,7 +93,7 @@ class TsmFile(object):
                 if blocks > 1:
                     data += read((blocks - 1) * ENTRY.size)
                     following = KEY_LENGTH.unpack(data[-2:])[0]
-                yield key, data[length + 3 : -2]
+                yield key, kind if types else data[length + 3 : -2]
                 previous, length = key, following
 
     def block(self, offset, size):

@@ -16,12 +16,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import r
 ADDITIONS = (
     ((1, 5), "data_dir", "*/_series"),
     ((1, 5), "wal_dir", "*/_series"),
-    ((1, 11), "data_dir", "*/*/*/fields.idx*"),
 )
 """Files that earlier versions silently misread: first version, directory, pattern.
 
-Up to 1.4, partitions 00 to 07 of a series file are mistaken for shards 0 to 7 and hide them. From 1.11, part of the field index
-is in a separate file. Both are rebuilt from the data. For tsi1 indexes, see indexes.py.
+Up to 1.4, partitions 00 to 07 of a series file are mistaken for shards 0 to 7 and hide them. It is rebuilt from the data.
+For tsi1 and field indexes, see indexes.py.
 """
 
 

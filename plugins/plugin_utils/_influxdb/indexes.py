@@ -16,11 +16,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.check_ru
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import Server
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Recovery, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
-
-FIELD_INDEX_CHANGES = (1, 11)
-"""A rollback across this version removes the field index, so the old server reads the keys of every shard again."""
 
 
 def storage(node: Server, old: str, new: str) -> dict[str, str]:
@@ -37,10 +34,24 @@ def index_findings(node: Server, target: str) -> list[Finding]:
     return found + _rebuild(node, node["version"], target, "info")
 
 
-def rollback_index_findings(node: Server, kept: Recovery, direction: str) -> list[Finding]:
-    """Return the findings for a rollback or recovery, none of which blocks it."""
+def rollback_index_findings(node: Server, kept: Recovery, direction: str, check: Facts | None = None) -> list[Finding]:
+    """Return the findings for a rollback or recovery. check is the result of influxdb_data_check, without which none blocks it."""
     change = kept["unfinished"] or (kept["last"] if direction == "rollback" else None)
-    return _mixed(node) + _rebuild(node, change["source"], change["target"], "warning") if change else []
+    if not change:
+        return []
+    old, new = change["source"], change["target"]
+    return _mixed(node) + _rebuild(node, old, new, "warning") + _failing_rebuild(node, old, new, (check or {}).get("conflicts", {}))
+
+
+def _failing_rebuild(node: Server, old: str, new: str, conflicts: Facts) -> list[Finding]:
+    compacted = (fact(node, "shards.compacted") or ()) if release(new) >= COMPACTS_SINCE else ()
+    is_all = tsi_format_changes(release(old), release(new))
+    lost = [f"{shard} ({why})" for shard, why in sorted(conflicts.items()) if is_all or shard.split("/")[0] in compacted]
+    if not lost:
+        return []
+    message = f"{old} must rebuild the index, and would then not open shards that store a field in two types: {some(lost)}"
+    remedy = "drop the series that have the wrong type, or copy the shard's data out by query and drop it"
+    return [finding("index-rebuild-fails", "blocker", message, remedy)]
 
 
 def _types(node: Server) -> dict[str, set[str]]:
@@ -105,8 +116,6 @@ def _rebuild(node: Server, old: str, new: str, severity: Severity) -> list[Findi
     parts = [f"the compacted series files and the indexes of {some(compacted)}"] if compacted else []
     if tsi1 and tsi_format_changes(before, after):
         parts.append(f"the tsi1 indexes of {some(tsi1)}")
-    elif tsi1 and before < FIELD_INDEX_CHANGES <= after:
-        parts.append("the field index of every shard")
     if not parts:
         return []
     mixed = any(len(used) > 1 for used in _types(node).values())

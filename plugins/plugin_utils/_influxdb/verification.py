@@ -63,6 +63,13 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
             "check the server's log, and rebuild the index of these shards if the data is wanted",
         ),
         (
+            "field-conflict",
+            "warning",
+            "These shards store a field in two types, and stop opening if their index is rebuilt",
+            [f"{shard} ({why})" for shard, why in sorted(check.get("conflicts", {}).items())],
+            "drop the series that have the wrong type",
+        ),
+        (
             ACCEPT_PARTIAL,
             "blocker",
             "Even the smallest query exceeds a limit, so the verification would have to skip",
@@ -71,7 +78,22 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
         ),
     )
     found = [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
-    return found + _method_findings(check["snapshot"], obstacle)
+    return found + _method_findings(check["snapshot"], obstacle) + ([] if obstacle else _space_findings(check["snapshot"]))
+
+
+def _space_findings(snapshot: Facts) -> list[Finding]:
+    if snapshot.get("linked_bytes", 0) <= snapshot.get("spare_bytes", 0):
+        return []
+    pinned, spare = (bytes_to_human(snapshot[name]) for name in ("linked_bytes", "spare_bytes"))
+    message = (
+        f"The snapshot can pin {pinned}, and only {spare} are spare on the data's disk. Until it is removed, expiry and compaction"
+        " free no space, so the disk can fill up and writes fail"
+    )
+    remedy = (
+        "free disk space, or set influxdb_verify_method to query, which takes no snapshot;"
+        " or add snapshot-space to fleet_accept and run dbfleet.upgrade.cleanup right after the change"
+    )
+    return [finding("snapshot-space", "blocker", message, remedy)]
 
 
 def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:

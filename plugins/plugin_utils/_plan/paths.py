@@ -68,6 +68,11 @@ _BY_REPLICATION = (
 )
 
 _NOT_1_3 = dict.fromkeys(("1.3.0", "1.3.1"), "1.3.0 and 1.3.1 cannot restore a backup under another name")
+# InfluxDB v1 release notes.
+_BAD_OSS = {
+    "1.7.3": "1.7.3 loses data of shards larger than 16 GB",
+    "1.7.5": "1.7.5 stops responding to writes and queries with the inmem index",
+}
 
 PATHS: tuple[Path, ...] = (
     Path(
@@ -79,6 +84,7 @@ PATHS: tuple[Path, ...] = (
         to_ranges=(Span((1, 0), (1,)),),
         best="1.12.4",
         steps=(_STAGE, _BACKUP, Step("install the new version and its configuration, and start it"), _VERIFY),
+        skip=_BAD_OSS,
         notes=(
             # influxdata/influxdb v1.0.0 and v1.1.0 tsdb/config.go
             Note(
@@ -118,6 +124,7 @@ PATHS: tuple[Path, ...] = (
         # Observed up to 1.8.10: each version's "influxd restore -metadir" reads what 0.10 and 0.11 exported.
         to_ranges=(Span((1, 0), (1, 8)),),
         best="1.8.10",
+        skip=_BAD_OSS,
         steps=(
             _STAGE,
             _BACKUP,
@@ -253,7 +260,7 @@ PATHS: tuple[Path, ...] = (
         # InfluxDB Enterprise v1 release notes.
         skip={
             **_NOT_1_3,
-            "1.7.3": "1.7.3 loses data of shards larger than 16 GB",
+            "1.7.3": _BAD_OSS["1.7.3"],
             "1.7.5": "1.7.5 leaves out parentheses of conditions, and returns wrong results",
             "1.8.5": "1.8.5 ignores fine-grained authorization",
             "1.9.7": "1.9.7 never drains a hinted handoff queue that holds a malformed write",

@@ -61,7 +61,22 @@ def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[
                 (node["status"], *steps), {"nodes": [], "status": node["status"], "steps": steps}
             )
             entry["nodes"].append(node["name"])
-    return [*_run_advice(run, plan, nodes), *entries.values()]
+    general = _run_advice(run, plan, nodes)
+    if warning := disk_warning(nodes):
+        general = [*(entry for entry in general if entry["steps"][0] not in _NOTHING_LEFT), _general(warning)]
+    return [*general, *entries.values()]
+
+
+def disk_warning(nodes: Sequence[NodeReport]) -> str:
+    """Return the warning for changed nodes whose snapshot can fill their disk, or ""."""
+    tight = [
+        node["name"]
+        for node in nodes
+        if status.was_changed(node) and any(one["id"] == "snapshot-space" for one in node["findings"])
+    ]
+    if not tight:
+        return ""
+    return f"The snapshot can fill the disk of {fmt.names(tight)}. Run dbfleet.upgrade.cleanup as soon as you no longer need a rollback."
 
 
 def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:

@@ -11,6 +11,7 @@ from collections.abc import Container, Iterator, Sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.advice import disk_warning
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, stops
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import PARTIAL_PREFIX
@@ -37,7 +38,8 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
         lines += ["", *fmt.columns([row[:width] for row in (_HEAD, *map(_row, shown))])]
     if len(nodes) > len(shown):
         lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
-    return "\n".join([*lines, "", f"Report: {page}" if page else "No report was written (check mode)."])
+    lines += ["", f"Report: {page}" if page else "No report was written (check mode)."]
+    return "\n".join([*lines, *filter(None, [disk_warning(nodes)])])
 
 
 def _errors(report: Report, printed: Container[str]) -> Iterator[str]:

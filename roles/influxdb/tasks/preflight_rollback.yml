@@ -36,7 +36,18 @@
         __influxdb_before: "{{ __influxdb_metadata.results[0] }}"
         __influxdb_now: "{{ __influxdb_metadata.results[1] }}"
 
+# A server that is down does not wait for these checks, and a restored snapshot replaces the data that they read.
+- name: Check the data
+  ansible.builtin.include_tasks: check_data.yml
+  when:
+    - hostvars['localhost'].fleet_run.direction == 'rollback'
+    - fleet_kept.unfinished is none
+    - fleet_kept.last is not none
+    - influxdb_node.server is not none
+    - not influxdb_restores
+
 - name: Report the indexes that the rollback rebuilds
   ansible.builtin.set_fact:
     fleet_findings: "{{ fleet_findings
-      + (influxdb_node | dbfleet.upgrade.influxdb('rollback_index_findings', fleet_kept, hostvars['localhost'].fleet_run.direction)) }}"
+      + (influxdb_node | dbfleet.upgrade.influxdb('rollback_index_findings', fleet_kept, hostvars['localhost'].fleet_run.direction,
+      __influxdb_data | default({}))) }}"

@@ -277,10 +277,10 @@ def fields(message):
     """Decode the number, wire type and value of each field of a protobuf message."""
     at, value = 0, None  # type: int, Any
     while at < len(message):
-        key, at = _varint(message, at)
+        key, at = varint(message, at)
         kind = key & 7
         if kind == VARINT:
-            value, at = _varint(message, at)
+            value, at = varint(message, at)
         else:
             length, at = (FIXED[kind], at) if kind in FIXED else _length(message, at, kind)
             value, at = message[at : at + length], at + length
@@ -295,11 +295,12 @@ def _length(message, at, kind):
     # type: (bytes, int, int) -> Tuple[int, int]
     if kind != BYTES:
         raise ValueError("it is damaged (unknown wire type {0})".format(kind))
-    return _varint(message, at)
+    return varint(message, at)
 
 
-def _varint(message, at):
+def varint(message, at):
     # type: (bytes, int) -> Tuple[int, int]
+    """Return the number at an offset, and the offset after it."""
     value, shift = 0, 0
     for byte in bytearray(message[at : at + 10]):
         value, at = value | (byte & 127) << shift, at + 1

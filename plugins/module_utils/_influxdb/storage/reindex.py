@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     os_path,
     path_text,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
     COMPACTS_SINCE,
     SERIES,
@@ -79,7 +80,8 @@ class Reindex(object):
         on_disk = [os.path.isdir(os.path.join(shard, INDEX)) for shard in shards]
         compacted = self.new >= COMPACTS_SINCE and is_compacted(database)
         if not compacted and not (any(on_disk) and tsi_format_changes(self.old, self.new)):
-            return ""
+            return self._apply_field_logs(shards)
+        self._apply_field_logs(shards)
         tsi1 = any(on_disk) and (all(on_disk) or self.configured == "tsi1")
         result = self._to_tsi1(shards) if tsi1 else self._to_inmem(shards)
         if not compacted:
@@ -87,6 +89,11 @@ class Reindex(object):
         # Last, because the series file is what tells a resumed rollback that the indexes are unreliable.
         move_aside(os.path.join(database, SERIES), self.data)
         return "compacted series file replaced, " + result
+
+    def _apply_field_logs(self, shards):
+        # type: (List[str]) -> str
+        applied = [shard for shard in shards if self.old < field_index.LOG_SINCE <= self.new and field_index.apply_log(shard, self.data)]
+        return "field index converted" if applied else ""
 
     def _to_inmem(self, shards):
         # type: (List[str]) -> str

@@ -49,9 +49,7 @@ FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
 BOLT_MAGIC = 0xED0CDAED
 BOLT_VERSION = 2
 BOLT_PAGE = struct.Struct("<QHHI")  # id, flags, number of elements, number of further pages
-BOLT_META = struct.Struct(
-    "<IIIIQQQQQ"
-)  # magic, version, page size, flags, root page, sequence, free list, pages, transaction
+BOLT_META = struct.Struct("<IIIIQQQQQ")  # magic, version, page size, flags, root page, sequence, free list, pages, transaction
 BOLT_LEAF = struct.Struct("<IIII")  # flags, position of the key, length of the key, length of the value
 BOLT_BRANCH = struct.Struct("<IIQ")  # position of the key, length of the key, page
 BOLT_BUCKET = struct.Struct("<QQ")  # root page (0: the page follows), sequence
@@ -86,11 +84,7 @@ def survey(params):
         "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
         "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
         "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
-        "compacted": [
-            path_text(name)
-            for name in list_dir(directories["data"])
-            if is_compacted(os.path.join(directories["data"], name))
-        ],
+        "compacted": [path_text(name) for name in list_dir(directories["data"]) if is_compacted(os.path.join(directories["data"], name))],
         "others": others,
         "metastore": metastore(trees["meta"].path),
         "misread": [path_text(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
@@ -124,9 +118,7 @@ def detached_shards(pid, trees, proc="/proc"):
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
     known = {os.path.dirname(path) for path in open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
-    return sorted(
-        path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below))
-    )
+    return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
 
 
 def open_files(pid, proc="/proc"):
@@ -138,10 +130,7 @@ def open_files(pid, proc="/proc"):
         # type: () -> str
         links = [os.path.join(directory, "fd", name) for name in os.listdir(os.path.join(directory, "fd"))]
         mapped = [line.split(None, 5)[5:] for line in procfs.read(os.path.join(directory, "maps")).splitlines()]
-        return "\n".join(
-            [os.readlink(link) for link in links if os.path.islink(link)]
-            + [os_path(path[0]) for path in mapped if path]
-        )
+        return "\n".join([os.readlink(link) for link in links if os.path.islink(link)] + [os_path(path[0]) for path in mapped if path])
 
     names = set(procfs.as_owner(directory, read).splitlines())
     return [name[: -len(procfs.DELETED)] if name.endswith(procfs.DELETED) else name for name in names]
