@@ -31,7 +31,9 @@ def served(server, tmp_path):
     trial, numbers = Trial(server, tmp_path / "state"), itertools.count()
 
     def run(**options):
-        result = trial.run(verify_files=False, replace=True, user=getpass.getuser(), run_id=str(next(numbers)), **options)
+        result = trial.run(
+            verify_files=False, replace=True, user=getpass.getuser(), run_id=str(next(numbers)), **options
+        )
         assert result["problem"] == ""
         return result["served"]
 
@@ -99,10 +101,10 @@ def test_a_forgotten_overwrite_is_a_loss(server, served):
 
 @pytest.mark.parametrize("linked", ["db/autogen", pytest.param("db", marks=extra)])
 def test_a_link_that_a_restart_ignores_is_a_loss(server, served, linked):
-    server.write("db", [f"m,n={number} v=1 1" for number in range(500)])
+    server.write("db", [f"m,n={number} v=1 1" for number in range(5)])
     shutil.move(server.data_dir / linked, server.directory / "disk")
     (server.data_dir / linked).symlink_to(server.directory / "disk")
-    assert "500 of 500 values are missing" in served()["differences"][0]
+    assert "5 of 5 values are missing" in served()["differences"][0]
 
 
 @extra

@@ -8,13 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import os
-import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside, os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
@@ -211,10 +209,7 @@ class Context(object):
     def set_aside(self):
         # type: () -> List[str]
         """Move aside the files that the old version would misread, and return their new paths."""
-        found = [
-            (os.path.join(_literal(os_path(one["folder"])), one["pattern"]), os_path(one["folder"])) for one in self.request.left_by_new
-        ]
-        return [move_aside(path, directory) for pattern, directory in found for path in sorted(glob.glob(pattern))]
+        return [path for one in self.request.left_by_new for path in move_matches_aside(os_path(one["folder"]), one["pattern"])]
 
     def prepare_snapshot(self):
         # type: () -> bool
@@ -247,12 +242,6 @@ class Context(object):
             self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
         self.snapshots.take()
         return Starting(self.node, self.node.service.start())
-
-
-def _literal(path):
-    # type: (str) -> str
-    """Escape a path for glob. Python 2.7 has no glob.escape."""
-    return re.sub(r"([*?[])", r"[\1]", path)
 
 
 class Starting(object):

@@ -269,6 +269,32 @@ def _superseded(node: InfluxNode, target: Target) -> str | None:
     return f"{target.version} is superseded by 1.12.4, which fixes a crash of the tsi1 index under concurrent writes and queries"
 
 
+def _checks_modes(node: InfluxNode, target: Target) -> bool:
+    return (
+        target.release >= (1, 12, 3)
+        and bool(fact(node, "settings.http.https"))
+        and not fact(node, "settings.http.ignores_modes")
+    )
+
+
+def _too_open(node: InfluxNode) -> dict[str, tuple[int, int]]:
+    """Return the mode and the limit of each TLS file that exceeds it (v1.12.3 pkg/tlsconfig/certconfig.go)."""
+    modes = {one["item"]: int(one["stat"].get("mode", "0"), 8) & 0o777 for one in node["tls_files"]}
+    limits = {node["settings"]["http"]["certificate"]: 0o644, node["settings"]["http"]["key"]: 0o600}
+    return {path: (modes[path], limit) for path, limit in limits.items() if modes[path] & ~limit}
+
+
+def _tls_modes(node: InfluxNode, target: Target) -> str | None:
+    found = [f"{path} has mode {mode:04o}, the limit is {limit:04o}" for path, (mode, limit) in _too_open(node).items()]
+    return f"{target.version} does not start with these TLS files: {'; '.join(found)}" if found else None
+
+
+def _tls_remedy(node: InfluxNode, target: Target) -> str:
+    user = node["service"]["user"]
+    commands = [f"chown {user} {path} && chmod {limit:o} {path}" for path, (_mode, limit) in _too_open(node).items()]
+    return f"{' && '.join(commands)}; or set https-insecure-certificate = true in [http], which turns this check off"
+
+
 CHECKS = (
     Check(
         "service-unknown",
@@ -328,6 +354,15 @@ CHECKS = (
     ),
     Check("api-off", "error", "the HTTP API is on", ("api.reached",), _api_off, HTTP_OFF.remedy),
     *STORAGE_CHECKS,
+    Check(
+        "tls-permissions",
+        "error",
+        "the target accepts the TLS files",
+        ("tls_files",),
+        _tls_modes,
+        _tls_remedy,
+        _checks_modes,
+    ),
     Check("target-superseded", "warning", "the target has known defects", (), _superseded, "upgrade to 1.12.4 instead"),
     Check("series-limits", "warning", "the target limits series", ("version",), _limits("message"), _limits("remedy")),
     Check(

@@ -40,16 +40,24 @@ def rollback_index_findings(node: Server, kept: Recovery, direction: str, check:
     if not change:
         return []
     old, new = change["source"], change["target"]
-    return _mixed(node) + _rebuild(node, old, new, "warning") + _failing_rebuild(node, old, new, (check or {}).get("conflicts", {}))
+    return (
+        _mixed(node)
+        + _rebuild(node, old, new, "warning")
+        + _failing_rebuild(node, old, new, (check or {}).get("conflicts", {}))
+    )
 
 
 def _failing_rebuild(node: Server, old: str, new: str, conflicts: Facts) -> list[Finding]:
     compacted = (fact(node, "shards.compacted") or ()) if release(new) >= COMPACTS_SINCE else ()
     is_all = tsi_format_changes(release(old), release(new))
-    lost = [f"{shard} ({why})" for shard, why in sorted(conflicts.items()) if is_all or shard.split("/")[0] in compacted]
+    lost = [
+        f"{shard} ({why})" for shard, why in sorted(conflicts.items()) if is_all or shard.split("/")[0] in compacted
+    ]
     if not lost:
         return []
-    message = f"{old} must rebuild the index, and would then not open shards that store a field in two types: {some(lost)}"
+    message = (
+        f"{old} must rebuild the index, and would then not open shards that store a field in two types: {some(lost)}"
+    )
     remedy = "drop the series that have the wrong type, or copy the shard's data out by query and drop it"
     return [finding("index-rebuild-fails", "blocker", message, remedy)]
 

@@ -36,6 +36,7 @@ class InfluxNode(Server, total=False):
     convert_shards: bool
     # Only during preflight:
     rehearsal: Facts  # the result of influxdb_rehearsal
+    tls_files: list[Facts]  # the results of stat for the certificate and the key
     rollback: Facts  # available, and the reason if no rollback package is
     config_findings: list[Finding]
 

@@ -125,6 +125,7 @@ def settings(
             "https": lookup.flag(("http", "https-enabled"), False),
             "certificate": certificate,
             "key": lookup.text(("http", "https-private-key"), certificate),
+            "ignores_modes": lookup.flag(("http", "https-insecure-certificate"), False),
         },
         "rpc": reached(_rpc_bind(lookup), "bind-address"),
         "meta_dir": lookup.text(("meta", "dir"), keys.PATHS["meta", "dir"]),

@@ -78,7 +78,9 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
         ),
     )
     found = [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
-    return found + _method_findings(check["snapshot"], obstacle) + ([] if obstacle else _space_findings(check["snapshot"]))
+    return (
+        found + _method_findings(check["snapshot"], obstacle) + ([] if obstacle else _space_findings(check["snapshot"]))
+    )
 
 
 def _space_findings(snapshot: Facts) -> list[Finding]:

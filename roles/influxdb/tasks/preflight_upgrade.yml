@@ -46,13 +46,21 @@
     - not fleet_rollback_package
     - influxdb_node.resume is none
 
+- name: Read the modes of the TLS certificate and key
+  ansible.builtin.stat:
+    path: "{{ item }}"
+    follow: true
+    get_checksum: false
+  loop: "{{ [influxdb_node.settings.http.certificate, influxdb_node.settings.http.key] if influxdb_node.settings.http.https | default(false) else [] }}"
+  register: __influxdb_tls
+
 - name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ __influxdb_known
       | dbfleet.upgrade.influxdb('preflight', fleet_target_version, influxdb_offer, __influxdb_merge, __influxdb_rollback_package) }}"
     fleet_config: "{{ __influxdb_merge | dbfleet.upgrade.influxdb('config_summary') }}"
   vars:
-    __influxdb_known: "{{ influxdb_node | combine({'rehearsal': __influxdb_rehearsal}) }}"
+    __influxdb_known: "{{ influxdb_node | combine({'rehearsal': __influxdb_rehearsal, 'tls_files': __influxdb_tls.results}) }}"
     __influxdb_rollback_package: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_rollback_source }}"
 
 - name: Check that the new version can be installed

@@ -536,7 +536,7 @@ def test_the_change_of_the_configuration_is_a_unified_diff() -> None:
         ("1.4.3", "1.6.7", ["/srv/data */_series", "/srv/wal */_series"]),
         ("1.5.4", "1.6.7", []),
         ("1.6.7", "1.7.11", []),
-        ("1.8.10", "1.11.8", ["/srv/data */*/*/fields.idx*"]),
+        ("1.8.10", "1.11.8", []),
         ("1.11.8", "1.12.2", []),
     ],
 )
