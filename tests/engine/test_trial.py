@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 from trial import USER, Trial, until
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import (
@@ -195,3 +196,9 @@ def test_a_state_directory_on_another_file_system_still_gets_hard_links(trial, s
         trial.call(state="absent", state_dir=state)
     assert (result["snapshot_mode"], coverage(result["comparison"])) == ("link", "same")
     assert sorted(os.listdir(server.directory)) == before
+
+
+def test_cleanup_stops_the_trial_of_a_killed_run(trial, monkeypatch):
+    pid = trial.hold(monkeypatch)
+    clean({"state_dir": str(trial.directory), "data_dirs": [], "remove_newer_data": False, "accept": []}, False)
+    assert is_gone(pid) and not trial.path.exists()

@@ -109,11 +109,11 @@ def upgrade(one: Fleet, version: str, directory: Path) -> Run:
     return run
 
 
-def roll_back(one: Fleet) -> Run:
+def roll_back(one: Fleet, rebuilds: bool = True) -> Run:
     """Roll back, and check that tags select the right series and that old and new shards are all tsi1."""
     run = one.run(playbook="rollback", fleet_hosts="influxdb")
     assert run.code == 0, run.text
-    assert "index-rebuild" in run.text
+    assert ("index-rebuild" in run.text) == rebuilds
     assert counts(one) == [1000, 1]
     write(one, "prod", range(1), second=10**7)
     drop_test_series(one)
@@ -138,7 +138,7 @@ def test_no_start_compacts_the_series_files(fleet: Callable[..., Fleet], tmp_pat
     assert compacted(one) == []
     add_series(one)
     assert counts(one) == [1000, 1]
-    roll_back(one)
+    roll_back(one, rebuilds=False)
 
 
 def test_rollback_replaces_compacted_series_files(fleet: Callable[..., Fleet], tmp_path: Path) -> None:

@@ -12,7 +12,13 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, memory, placement, serving
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
+    integrity,
+    job,
+    memory,
+    placement,
+    serving,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import ScreeningProbes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged

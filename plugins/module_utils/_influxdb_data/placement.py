@@ -84,6 +84,7 @@ def plan(dirs, backup_dir):
     needs = {backup_dir: in_backup}
     needs[target] = needs.get(target, 0) + mutable + unlinkable
     disk = free_space(dirs["data"])
+    beside = sum(size for path, size in needs.items() if free_space(path)["device"] == disk["device"])
     return {
         "mode": "copy" if unlinkable or not mounts.can_link(dirs["data"], target) else "link",
         "path": path_text(target),
@@ -91,6 +92,6 @@ def plan(dirs, backup_dir):
         "copied_bytes": sum(needs.values()),
         "free_bytes": min(free_space(path)["free"] for path in needs),
         "linked_bytes": linked,
-        "spare_bytes": max(0, disk["free"] - RESERVE - sum(size for path, size in needs.items() if free_space(path)["device"] == disk["device"])),
+        "spare_bytes": max(0, disk["free"] - RESERVE - beside),
         "fits": all(free_space(path)["free"] >= size + RESERVE for path, size in needs.items()),
     }

@@ -29,7 +29,10 @@ NUMERIC = ("float", "integer", "unsigned")
 
 
 class Selection(collections.namedtuple("Selection", "shard database policy first last fields where function sums")):
-    """fields: pairs of a measurement and its (field, type) pairs. function: count, or first to read names only. sums: add up numbers."""
+    """fields: pairs of a measurement and its (field, type) pairs. where: triples of a tag, a pattern and whether it must match.
+
+    function: count, or first to read names only. sums: also add up the numbers.
+    """
 
     def ask(self, api):
         # type: (Any) -> Dict[Key, Tuple[int, Any]]
@@ -38,7 +41,8 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         for series in api.series(self._text(api.version >= [1, 0]), self.database):
             tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
             own = fields.get(series["name"], ())
-            for row in series.get("values") or []:
+            is_wanted = all(_matches(tags, tag, pattern) == side for tag, pattern, side in self.where)  # a damaged index adds others
+            for row in series.get("values") or [] if is_wanted else ():
                 sums = dict(zip(self._summed(own), row[1 + len(own) :]))
                 for (field, _type), value in zip(own, row[1:]):
                     count = value if self.function == "count" else int(value is not None)
@@ -60,6 +64,10 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
             groups[fields, u"" if all(kind for _field, kind in fields) else measurement].append(measurement)
         cast = u"::field" if is_current else u""
         period = (self.first, self.last + 1, u"") if is_current else (self.first // 1000, self.last // 1000 + 1, u"u")
+        where = u"".join(
+            u" AND {0}{1}{2}/{3}/".format(quote(tag), u"::tag" if is_current else u"", u"=~" if side else u"!~", pattern)
+            for tag, pattern, side in self.where
+        )
         return u";".join(
             u"SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *".format(
                 u",".join(
@@ -68,9 +76,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
                 ),
                 u",".join(u"{0}.{1}".format(quote(self.policy), quote(name)) for name in measurements),
                 u"time >= {0}{2} AND time < {1}{2}".format(*period),
-                u"".join(
-                    u" AND {0}{1}{2}".format(quote(tag), u"::tag" if is_current else u"", test) for tag, test in self.where
-                ),
+                where,
             )
             for (fields, _own), measurements in groups.items()
         )
@@ -83,22 +89,21 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         measurement, fields = self.fields[0]
         tag, pattern = _divider(sample)
         if pattern:
-            matches = [bool(re.match(pattern, dict(key.tags).get(tag, u""))) for key in sample]
-            return [
-                (
-                    self._replace(where=self.where + ((tag, u"{0}/{1}/".format(u"=~" if side else u"!~", pattern)),)),
-                    [key for key, match in zip(sample, matches) if match == side],
-                )
-                for side in (True, False)
-            ]
-        parts = _halves(fields) if len(fields) > 1 else []
-        return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in parts]
+            parts = [(side, [key for key in sample if _matches(key.tags, tag, pattern) == side]) for side in (True, False)]
+            return [(self._replace(where=self.where + ((tag, pattern, side),)), own) for side, own in parts]
+        halves = _halves(fields) if len(fields) > 1 else []
+        return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in halves]
 
     def cut(self, moment):
         # type: (int) -> List[Selection]
         """Return the selections before and from a whole second; none if that is outside the range."""
         moment -= moment % BILLION
         return [self._replace(last=moment - 1), self._replace(first=moment)] if self.first < moment <= self.last else []
+
+
+def _matches(tags, tag, pattern):
+    # type: (Any, str, str) -> bool
+    return bool(re.match(pattern, dict(tags).get(tag, u"")))
 
 
 def _halves(items):

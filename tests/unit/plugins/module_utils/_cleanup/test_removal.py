@@ -27,6 +27,7 @@ DISPOSABLE = [
     BACKUP + "/snapshots/1/meta/meta.db",
     "state/backup/influxdb_enterprise_1_2-1.2.2-1.2.5~run-1/files/x",
     "state/stage/influxdb.deb",
+    "state/trial/storage/server/DATA/db/rp/1/1.tsm",
     "data.dbfleet-snapshots/x/db/rp/1/1.tsm",
     "data.dbfleet-aside/db/_series-2/00/0000",
     "data.dbfleet-aside/db/rp/1/index/0/L0.tsl",

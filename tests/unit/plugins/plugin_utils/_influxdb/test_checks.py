@@ -403,8 +403,26 @@ def test_a_second_server_beside_the_service_is_not_our_business() -> None:
     assert told(node(processes=[*GOOD["processes"], SECOND])) == []
 
 
+@pytest.mark.parametrize(
+    ("target", "modes", "settings", "remedy"),
+    [
+        ("1.12.4", ("0644", "0640"), {}, "chown influxdb /key && chmod 600 /key; or set https-insecure-certificate"),
+        ("1.12.4", ("0664", "0400"), {}, "chmod 644 /cert;"),
+        ("1.12.4", ("0644", "0644"), {"key": "/cert"}, "chmod 600 /cert;"),
+        ("1.12.4", ("0644", "0600"), {}, ""),
+        ("1.12.4", ("0644", "0640"), {"ignores_modes": True}, ""),
+        ("1.11.8", ("0644", "0640"), {}, ""),
+    ],
+)
+def test_tls_files_that_the_target_refuses(target, modes, settings, remedy) -> None:
+    files = [{"item": path, "stat": {"mode": mode}} for path, mode in zip(("/cert", "/key"), modes, strict=True)]
+    http = {"https": True, "certificate": "/cert", "key": "/key", **settings}
+    found = check(node(settings__http=http, tls_files=files), target, ["tls"])
+    assert [remedy in one["remedy"] for one in found] == ([True] if remedy else [])
+
+
 def test_every_check_can_fire_and_can_fail_to_look() -> None:
-    names = {one.id for one in CHECKS} - {"target-superseded"}  # which needs no facts about the node
+    names = {one.id for one in CHECKS} - {"target-superseded", "tls-permissions"}  # which apply to later targets
     assert names == {case[0] for case in FIRES} | {"series-limits"}
     assert names | {"config-findings"} == set().union(*(checks for _fact, checks in CANNOT_LOOK))
     blind = " ".join(one["message"] for one in check({}, "1.4.3"))

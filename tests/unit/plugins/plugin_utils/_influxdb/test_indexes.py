@@ -43,3 +43,13 @@ def test_the_rollback_plan_names_what_is_rebuilt():
 @pytest.mark.parametrize("target,expected", [("1.12.2", ["warning"]), ("1.12.3", ["warning"]), ("1.12.4", [])])
 def test_superseded_targets(target, expected):
     assert [one["severity"] for one in check({}, target, ["target"])] == expected
+
+
+@pytest.mark.parametrize(
+    "old,compacted,blocks", [("1.8.10", [], False), ("1.8.10", ["app"], True), ("1.6.7", [], True)]
+)
+def test_a_field_in_two_types_blocks_only_a_rollback_that_rebuilds_its_index(old, compacted, blocks):
+    kept = {"unfinished": None, "last": {"source": old, "target": "1.12.4"}}
+    known, data = node("1.12.4", "tsi1", ["tsi1"], compacted), {"conflicts": {"app/rp/7": "two types"}}
+    found = indexes.rollback_index_findings(known, kept, "rollback", data)
+    assert ["app/rp/7" in one["message"] for one in found if one["severity"] == "blocker"] == [True] * blocks

@@ -20,6 +20,7 @@ DEFAULTS = {
         "https": False,
         "certificate": "/etc/ssl/influxdb.pem",
         "key": "/etc/ssl/influxdb.pem",
+        "ignores_modes": False,
     },
     "rpc": {"host": "127.0.0.1", "port": 8088, "address": "127.0.0.1:8088"},
     "meta_dir": "/var/lib/influxdb/meta",

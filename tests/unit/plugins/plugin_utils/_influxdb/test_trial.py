@@ -53,3 +53,46 @@ def test_verdicts(result, accept, line):
     report = trial.trial_report(["db1"], {"db1": facts}, "run")
     assert trial.trial_lines(report)[0].startswith(f"db1 (1.8.10 -> 1.12.4) {line}")
     assert report["failed"] == (["db1"] if line.startswith("failed") else [])
+
+
+SERVED = {"differences": [], "skipped": [], "lost_shards": [], "sentence": "2 values are served"}
+PASSED = {**RESULT, "served": SERVED, "seconds": 3}
+LOSS = {**PASSED, "served": {**SERVED, "differences": ["Shard 1"]}, "comparison": {**SAME, "differences": ["Shard 1"]}}
+NO_MEMORY = {"msg": "Not enough free memory. What to do: free some.", "reason": "memory"}
+
+
+@pytest.mark.parametrize(
+    ("result", "policy", "expected"),
+    [
+        ({"memory_limit_bytes": 1}, "auto", []),
+        (PASSED, "auto", []),
+        (LOSS, "auto", [("trial-loss", "blocker")]),
+        (NO_MEMORY, "auto", [("trial-skipped", "warning")]),
+        (NO_MEMORY, "always", [("trial-skipped", "error")]),
+        (
+            {**PASSED, "problem": "It reached its memory limit.", "reason": "memory"},
+            "auto",
+            [("trial-skipped", "warning")],
+        ),
+        ({**PASSED, "problem": "It exited."}, "auto", [("trial-failed", "blocker")]),
+        ({"msg": "Raft", "reason": "unsupported"}, "auto", [("trial-skipped", "info")]),
+        ({"msg": "influxdb_trial is yes", "reason": "unsupported"}, "yes", [("trial-skipped", "error")]),
+        ({}, "auto", [("trial-failed", "blocker")]),
+    ],
+)
+def test_findings_of_a_change(result, policy, expected):
+    found = trial.trial_outcome(result, "1.12.4", [], policy)["findings"]
+    assert [(one["id"], one["severity"]) for one in found] == expected
+
+
+@pytest.mark.parametrize(
+    ("target", "policy", "reason"), [("1.3.9", "auto", ""), ("0.11.1", "auto", "Raft"), ("1.12.4", "never", "never")]
+)
+def test_a_change_may_go_to_an_earlier_version(target, policy, reason):
+    found = trial.trial_refusal(NODE, target, {}, policy)
+    assert (reason in found, bool(found)) == (True, bool(reason))
+
+
+@pytest.mark.parametrize(("accept", "status"), [([], "failed"), (["trial-loss"], "partial")])
+def test_a_rehearsal_may_accept_a_loss(accept, status):
+    assert trial.trial_outcome(LOSS, "1.12.4", accept)["status"] == status

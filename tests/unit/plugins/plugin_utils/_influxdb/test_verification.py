@@ -11,6 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ob
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import verification
 
 LINKED = {"mode": "link", "fits": True, "path": "/state", "copied_bytes": 2048, "free_bytes": 1024}
+TIGHT = {**LINKED, "linked_bytes": 2048, "spare_bytes": 1024}
 HEALTHY = {"damage": [], "unserved": [], "not_compared": [], "snapshot": LINKED}
 SAME = {
     "before": {"values": 2},
@@ -32,6 +33,9 @@ CHANGE = {"id": "influxdb-1.3.9-1.4.3", "since": 0, "source": "1.3.9", "target":
         ({}, {"not_compared": ["x"] * 7}, "auto", [("verification-partial", "blocker", "and 2 more")]),
         ({}, {"snapshot": {**LINKED, "mode": "copy"}}, "auto", [("snapshot-copy", "warning", "2.00 KB go to /state")]),
         ({}, {"snapshot": {**LINKED, "fits": False}}, "auto", [("snapshot-none", "warning", "1.00 KB are free")]),
+        ({}, {"conflicts": {"db/rp/1": "two types"}}, "auto", [("field-conflict", "warning", "db/rp/1")]),
+        ({}, {"snapshot": TIGHT}, "auto", [("snapshot-space", "blocker", "can pin 2.00 KB, and only 1.00 KB")]),
+        ({}, {"snapshot": TIGHT}, "query", [("snapshot-none", "warning", "influxdb_verify_method")]),
         ({"shards": {"b1": ["1"]}}, {}, "auto", [("snapshot-none", "warning", "b1")]),
         ({}, {}, "query", [("snapshot-none", "warning", "influxdb_verify_method")]),
     ],

@@ -45,6 +45,15 @@ def test_the_summary_does_not_repeat_a_finding_of_the_printed_plan():
     assert [summary(report, None, shown).count("The backup is gone") for shown in (False, True)] == [1, 0]
 
 
+def test_the_last_line_warns_of_a_snapshot_that_can_fill_the_disk():
+    finding = {"node": "a", "id": "snapshot-space", "severity": "blocker", "message": "It can pin", "accepted": True}
+    node = {"name": "a", "outcome": {"status": "done"}, "timeline": [{"phase": "upgrade", "status": "ok"}]}
+    report = build({}, {**PLAN, "findings": [finding]}, [node])
+    warning = summary(report, None).splitlines()[-1]
+    assert "fill the disk of a. Run dbfleet.upgrade.cleanup" in warning
+    assert [warning] in [entry["steps"] for entry in report["next"]]
+
+
 def test_the_page_of_a_failed_swap():
     node = {
         "name": "a",

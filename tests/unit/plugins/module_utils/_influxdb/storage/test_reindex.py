@@ -8,6 +8,8 @@ __metaclass__ = type
 
 import os
 
+import struct
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
@@ -89,3 +91,32 @@ def test_for_1_4_the_tool_builds_all_indexes_or_none(tmpdir, fails, after, words
     db = database(tmpdir, [TSI1, TSI1])
     assert words in run(tmpdir, (1, 4), (1, 8), command=tool)
     assert contents(db) == [after, after]
+
+
+def field_log(*changes):
+    return b"".join(struct.pack("<Q", len(one) + 2) + b"\x0a" + struct.pack("B", len(one)) + one for one in changes)
+
+
+V, W = b"\x12\x05\x0a\x01v\x10\x01", b"\x12\x05\x0a\x01w\x10\x02"
+INDEX_OF_V = b"\0\6\1\3\x0a\x0a\x0a\x01m" + V
+
+
+@pytest.mark.parametrize(
+    "index,log,expected",
+    [
+        (INDEX_OF_V, field_log(b"\x0a\x01m" + W), b"\0\6\1\3\x0a\x11\x0a\x01m" + V + W),
+        (INDEX_OF_V, field_log(b"\x0a\x01m" + W)[:-1], INDEX_OF_V),
+        (INDEX_OF_V, field_log(b"\x0a\x01m\x12\x00\x18\x01", b"\x0a\x01m" + W), INDEX_OF_V.replace(V, W)),
+        (None, field_log(b"\x0a\x01m" + V), INDEX_OF_V),
+        (b"oops", field_log(b"\x0a\x01m" + V), None),
+    ],
+    ids=["added", "incomplete", "dropped", "new", "unreadable"],
+)
+def test_the_field_log_is_applied_for_versions_that_ignore_it(tmpdir, index, log, expected):
+    shard = database(tmpdir, [EMPTIED]).join("rp/0")
+    shard.join("fields.idxl").write_binary(log)
+    if index:
+        shard.join("fields.idx").write_binary(index)
+    assert run(tmpdir, (1, 11), (1, 12)) == ""
+    assert "field index converted" in run(tmpdir, (1, 8), (1, 12))
+    assert [path.read_binary() for path in shard.listdir("fields*")] == ([expected] if expected else [])

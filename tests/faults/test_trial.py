@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The trial in an upgrade and a rollback. With DBFLEET_LAB_PACKAGES, the servers are the vendor's."""
+
+from __future__ import annotations
+
+import base64
+import os
+from pathlib import Path
+
+from conftest import PATIENCE
+from test_indexes import DATA, NODE, RESTART, package, post, query, write
+from test_rehearse import leftovers
+
+from dbfleet_lab import production
+from dbfleet_lab.influx import Influx
+from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.production_model import Model
+
+ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
+FLUSH = "influxd backup -portable $(mktemp -d) > /dev/null"
+TSI1 = r"""sed -i '/^ *index-version/d; s/^\[data\]/&\nindex-version = "tsi1"/' /etc/influxdb/influxdb.conf"""
+
+
+def node(fleet, directory, *options):
+    target = {"fleet_target_version": "1.12.4", "fleet_package": {"file": str(package("1.12.4", directory))}}
+    return fleet("--version", "1.8.10", "--nodes", "1", *options, **target)
+
+
+def total(one):
+    return query(one, "SELECT count(v) FROM cpu")["series"][0]["values"][0][1]
+
+
+def findings(run):
+    return {found["id"]: found for found in run.nodes[NODE]["findings"]}
+
+
+def stage_line(run):
+    [line] = [line for line in run.text.splitlines() if "trial of" in line]
+    print(line)
+    return line
+
+
+def test_a_healthy_node_under_load_passes_in_both_directions(fleet, tmp_path):
+    one = node(fleet, tmp_path, "--data", "production")
+    client, model = Influx(one.address(NODE)), Model.read(Path(one.hosts[NODE]["lab_model"]))
+    with Clients(client, model, interval=0.05):
+        runs = {"1.12.4": one.run(), "1.8.10": one.run(**ROLLBACK)}
+    for version, run in runs.items():
+        assert run.code == 0, run.text
+        assert f"trial of {version} in" in stage_line(run)
+    assert (production.differences(client, model), leftovers(one)) == ([], "")
+
+
+def test_points_in_memory_only_refuse_the_node_until_they_are_saved(fleet, tmp_path):
+    """The oldest of three segments leaves no gap, so only the trial misses it."""
+    one = node(fleet, tmp_path, "--data", "none")
+    query(one, "CREATE DATABASE app")
+    write(one, "prod", range(3000))
+    for moment in range(24):
+        blobs = (base64.b64encode(os.urandom(36000)).decode() for _blob in range(20))
+        post(one, "write?db=app", "\n".join(f'blob s="{blob}" {moment * 20 + at}' for at, blob in enumerate(blobs)))
+    write(one, "prod", range(3000, 4000))
+    process = one.sh(NODE, one.processes)
+    one.sh(NODE, "cd /var/lib/influxdb/wal/app/autogen/* && rm _00001.wal")
+    assert "_00001.wal is missing" in one.run("--check").text
+    post(
+        one,
+        "write?db=app",
+        "\n".join(f'blob s="{base64.b64encode(os.urandom(36000)).decode()}" {at}' for at in range(120)),
+    )
+    write(one, "prod", range(1))
+    refused = one.run()
+    assert refused.statuses() == {NODE: "refused"}, refused.text
+    assert "trial-loss" in refused.text and "2999 of 4000 values are missing" in refused.text, refused.text
+    assert (one.sh(NODE, one.processes), leftovers(one)) == (process, "")
+    one.sh(NODE, FLUSH)
+    saved = one.run()
+    assert (saved.code, total(one)) == (0, 4000), saved.text
+
+
+def test_a_shard_with_a_field_in_two_types_survives_the_rollback(fleet, tmp_path):
+    one = node(fleet, tmp_path, "--data", "none")
+    one.sh(NODE, f"{TSI1}; {RESTART}")
+    query(one, "CREATE DATABASE app; CREATE DATABASE other")
+    write(one, "prod", range(500))
+    post(one, "write?db=other&precision=s", "\n".join(f"cpu,host=i{host} v=1i 1" for host in range(150)))
+    one.sh(
+        NODE, f"{FLUSH}; cp -p {DATA}/other/*/*/*.tsm $(ls -d {DATA}/app/autogen/*)/000000009-000000001.tsm; {RESTART}"
+    )
+    run = one.run()
+    assert (run.code, findings(run)["field-conflict"]["severity"]) == (0, "warning"), run.text
+    post(one, "write?db=app&precision=s", "cpu,env=prod,host=h0 later=1 1")
+    back = one.run(**ROLLBACK)
+    assert back.code == 0, back.text
+    assert (one.version(NODE), total(one), "651 values" in stage_line(back)) == ("1.8.10", 500, True)
+    assert query(one, "SELECT later FROM cpu")["series"]
+
+
+def test_a_killed_trial_does_not_block_the_next_run(fleet):
+    one = fleet("--nodes", "1", "--image", "oldhost")
+    assert "is left out: influxdb_trial is never" in one.run("--check", influxdb_trial="never").text
+    killed = one.start()
+    one.sh(NODE, f"timeout {PATIENCE} sh -c 'until test -e /var/lib/dbfleet/trial/lease; do sleep 0.05; done'")
+    killed.kill()
+    run = one.run()
+    assert run.code == 0, run.text
+    assert ("served as by the live server" in stage_line(run), leftovers(one)) == (True, "")
