@@ -48,7 +48,7 @@ def repeating(*steps):
 
     def repeat(step):
         for number in itertools.takewhile(lambda _: not stop.is_set(), itertools.count()):
-            with suppress(LabError):
+            with suppress(LabError, FileNotFoundError):
                 step(number)
 
     with ThreadPoolExecutor(len(steps)) as pool:

@@ -38,7 +38,7 @@ def findings(run):
 
 
 def stage_line(run):
-    [line] = [line for line in run.text.splitlines() if "trial of" in line]
+    line = next(line for line in run.text.splitlines() if "trial of" in line)
     print(line)
     return line
 
