@@ -1,3 +1,4 @@
+---
 minor_changes:
   - influxdb role - an upgrade or requested rollback first starts the version on a clone of the data and compares it with the live server.
     A loss refuses the node (``trial-loss``). ``influxdb_trial`` forces or skips the trial; ``rehearse`` makes the same comparison.

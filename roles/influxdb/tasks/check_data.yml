@@ -25,6 +25,6 @@
   vars:
     __influxdb_obstacle: "{{ influxdb_subject | dbfleet.upgrade.influxdb('snapshot_obstacle', __influxdb_data.snapshot, influxdb_verify_method) }}"
 
-- name: Plan the trial of a standalone server
+- name: Plan the trial
   ansible.builtin.include_tasks: trial_plan.yml
   when: influxdb_subject.kind is not defined

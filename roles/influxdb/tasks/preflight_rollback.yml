@@ -37,14 +37,23 @@
         __influxdb_now: "{{ __influxdb_metadata.results[1] }}"
 
 # A server that is down does not wait for these checks, and a restored snapshot replaces the data that they read.
-- name: Check the data
-  ansible.builtin.include_tasks: check_data.yml
+- name: Check the data before a requested rollback
   when:
     - hostvars['localhost'].fleet_run.direction == 'rollback'
     - fleet_kept.unfinished is none
     - fleet_kept.last is not none
-    - influxdb_node.server is not none
-    - not influxdb_restores
+  vars:
+    __influxdb_unread: "{{ 'the snapshot replaces the current data' if influxdb_restores else '' if influxdb_node.server else 'the server does not respond' }}"
+  block:
+    - name: Check the data
+      ansible.builtin.include_tasks: check_data.yml
+      when: __influxdb_unread | length == 0
+
+    - name: Report that the trial is left out
+      ansible.builtin.set_fact:
+        fleet_findings: "{{ fleet_findings + ({'msg': __influxdb_unread, 'reason': 'unsupported'}
+          | dbfleet.upgrade.influxdb('trial_outcome', fleet_kept.last.source, [], 'auto')).findings }}"
+      when: __influxdb_unread | length > 0
 
 - name: Report the indexes that the rollback rebuilds
   ansible.builtin.set_fact:

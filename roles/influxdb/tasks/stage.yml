@@ -24,4 +24,4 @@
 
 - name: Try the restart
   ansible.builtin.include_tasks: trial_stage.yml
-  when: influxdb_tries
+  when: influxdb_tries | bool

@@ -21,3 +21,16 @@
       ansible.builtin.include_tasks: test_start.yml
       vars:
         influxdb_next: {version: "{{ fleet_plan_node.from }}", package: "{{ __influxdb_old.path }}"}
+
+    - name: Try the restart
+      ansible.builtin.include_tasks: trial_stage.yml
+      when: influxdb_tries | bool
+
+    # After an unverified upgrade, what the new version does not serve may be what the rollback must bring back.
+    - name: Save the problems that predate the rollback
+      dbfleet.upgrade.node_note:
+        path: "{{ influxdb_backup_dir }}/checked-rollback.json"
+        content: "{{ __influxdb_data.baseline | combine({'files': {}}) | to_json }}"
+      when:
+        - __influxdb_data.baseline is defined
+        - influxdb_node.state.unproved | length == 0

@@ -1,3 +1,5 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Shared by upgrade, rollback and rehearse. __influxdb_tried has dry, and the options that differ between them.
 - name: "{{ 'Check memory and disk space for the trial' if __influxdb_tried.dry else 'Try the restart on a clone, and compare it with the live server' }}"

@@ -1,5 +1,7 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Plan the trial
+- name: Decide whether the trial can run
   vars:
     __influxdb_tried: {dry: true}
     __influxdb_version: "{{ fleet_target_version if hostvars['localhost'].fleet_run.direction == 'upgrade' else fleet_kept.last.source }}"

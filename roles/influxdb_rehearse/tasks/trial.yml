@@ -49,6 +49,7 @@
       dbfleet.upgrade.influxdb_config:
         path: "{{ influxdb_node.config_path }}"
         program: "{{ influxdb_binary }}"
+        method: "{{ influxdb_config_method }}"
         packaged: "{{ influxdb_offer.conffiles[influxdb_packaged_config] }}"
         from_version: "{{ influxdb_node.version }}"
         to_version: "{{ fleet_target_version }}"
