@@ -15,6 +15,8 @@ import struct
 import pytest
 from trial import Trial, close_segment
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import data_findings
 from dbfleet_lab.shell import wait_until
 
 extra = pytest.mark.extra
@@ -192,3 +194,12 @@ def test_a_compaction_by_the_start_script_is_a_difference(server, change, count)
     change.check()
     change.restart(compact)
     assert ["compacted the series file of db" in one for one in change.verify()["differences"]] == [True] * count
+
+
+def test_a_snapshot_that_can_pin_more_than_is_free_is_a_blocker(server, change, monkeypatch):
+    server.write("db", [f'm s="{os.urandom(20000).hex()}" {moment}' for moment in range(50)])
+    server.flush()
+    for free, expected in ((1 << 20, ["snapshot-space"]), (4 << 20, [])):
+        disk = {"free": placement.RESERVE + free, "device": 1}
+        monkeypatch.setattr(placement, "free_space", lambda _path, disk=disk: disk)
+        assert [one["id"] for one in data_findings(change.check(), "")] == expected

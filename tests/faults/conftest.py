@@ -56,8 +56,11 @@ def packages(*shelf: str) -> Path:
     return Path(lab("packages", *shelf))
 
 
-BAD: dict[str, Any] = {"fleet_package": {"file": str(packages() / "bad" / "influxdb_1.4.3_amd64.deb")}}
-"""A package that installs but does not start."""
+BAD: dict[str, Any] = {
+    "fleet_package": {"file": str(packages() / "bad" / "influxdb_1.4.3_amd64.deb")},
+    "influxdb_trial": "never",
+}
+"""A package that installs but does not start on real data. The trial would refuse it before the swap."""
 
 
 @cache

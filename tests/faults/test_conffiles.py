@@ -45,7 +45,9 @@ def test_edits_survive_the_next_update(fleet: Callable[..., Fleet], how: str, im
         pair.sh(node, f"echo '# edited' | tee -a {CONFIG} /etc/logrotate.d/influxdb")
     before = states(pair)
     run = pair.run(
-        fleet_package=BOTH if how == "rollback" else BAD, fleet_rollback="manual" if how == "recover" else "auto"
+        fleet_package=BOTH if how == "rollback" else BAD,
+        influxdb_trial="auto" if how == "rollback" else "never",
+        fleet_rollback="manual" if how == "recover" else "auto",
     )
     assert "rebuilt" in run.text
     if how != "automatic":

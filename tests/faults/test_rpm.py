@@ -60,7 +60,7 @@ def test_old_hosts_of_both_kinds_in_one_fleet(fleet: Callable[..., Fleet]) -> No
 def test_a_release_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet], image: str, core: str) -> None:
     one = fleet("--nodes", "1", "--image", image, core=core)
     with one.writer("influx1") as writer:
-        run = one.run(fleet_package=BAD)
+        run = one.run(fleet_package=BAD, influxdb_trial="never")
     assert run.statuses() == {"influx1": "rolled_back"}, run.text
     assert one.version("influx1") == "1.3.9"
     assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"

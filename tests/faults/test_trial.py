@@ -10,7 +10,7 @@ import base64
 import os
 from pathlib import Path
 
-from conftest import PATIENCE
+from conftest import BAD, PATIENCE
 from test_indexes import DATA, NODE, RESTART, package, post, query, write
 from test_rehearse import leftovers
 
@@ -54,27 +54,26 @@ def test_a_healthy_node_under_load_passes_in_both_directions(fleet, tmp_path):
     assert (production.differences(client, model), leftovers(one)) == ([], "")
 
 
+def fill_a_segment(one, first):
+    for moment in range(first, first + 230, 10):
+        blobs = (base64.b64encode(os.urandom(36000)).decode() for _blob in range(10))
+        post(one, "write?db=app", "\n".join(f'blob s="{blob}" {moment + at}' for at, blob in enumerate(blobs)))
+
+
 def test_points_in_memory_only_refuse_the_node_until_they_are_saved(fleet, tmp_path):
-    """The oldest of three segments leaves no gap, so only the trial misses it."""
+    """Once another segment is closed, the files no longer show that the first is missing. Only the trial does."""
     one = node(fleet, tmp_path, "--data", "none")
     query(one, "CREATE DATABASE app")
     write(one, "prod", range(3000))
-    for moment in range(24):
-        blobs = (base64.b64encode(os.urandom(36000)).decode() for _blob in range(20))
-        post(one, "write?db=app", "\n".join(f'blob s="{blob}" {moment * 20 + at}' for at, blob in enumerate(blobs)))
+    fill_a_segment(one, 0)
     write(one, "prod", range(3000, 4000))
     process = one.sh(NODE, one.processes)
-    one.sh(NODE, "cd /var/lib/influxdb/wal/app/autogen/* && rm _00001.wal")
+    one.sh(NODE, "rm /var/lib/influxdb/wal/app/autogen/*/_00001.wal")
     assert "_00001.wal is missing" in one.run("--check").text
-    post(
-        one,
-        "write?db=app",
-        "\n".join(f'blob s="{base64.b64encode(os.urandom(36000)).decode()}" {at}' for at in range(120)),
-    )
-    write(one, "prod", range(1))
+    fill_a_segment(one, 1000)
     refused = one.run()
     assert refused.statuses() == {NODE: "refused"}, refused.text
-    assert "trial-loss" in refused.text and "2999 of 4000 values are missing" in refused.text, refused.text
+    assert "trial-loss" in refused.text and "3000 of 3000 values are missing" in refused.text, refused.text
     assert (one.sh(NODE, one.processes), leftovers(one)) == (process, "")
     one.sh(NODE, FLUSH)
     saved = one.run()
@@ -102,6 +101,8 @@ def test_a_shard_with_a_field_in_two_types_survives_the_rollback(fleet, tmp_path
 def test_a_killed_trial_does_not_block_the_next_run(fleet):
     one = fleet("--nodes", "1", "--image", "oldhost")
     assert "is left out: influxdb_trial is never" in one.run("--check", influxdb_trial="never").text
+    broken = one.run(**BAD | {"influxdb_trial": "auto"})
+    assert (broken.statuses(), "trial-failed" in broken.text) == ({NODE: "refused"}, True), broken.text
     killed = one.start()
     one.sh(NODE, f"timeout {PATIENCE} sh -c 'until test -e /var/lib/dbfleet/trial/lease; do sleep 0.05; done'")
     killed.kill()

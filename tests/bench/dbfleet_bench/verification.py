@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import argparse
+import getpass
 import hashlib
 import itertools
 import json
@@ -19,6 +20,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -28,6 +30,7 @@ from dbfleet_lab.production_model import TELEMETRY
 
 CPU_TARGET, MEMORY_TARGET, DOWNTIME_TARGET = 1 / 3, 100, 1.25
 INDEXES = ["inmem", "tsi1"]
+PARTS = ["cost", "downtime", "trial"]
 COUNT_BUDGET = 50000
 """The rows that each counting pass may read, which covers the sizes 2m and 20m completely."""
 BATCHES = 10
@@ -173,13 +176,25 @@ def measure_downtime(data: Path, index: str, repeat: int) -> dict[str, Any]:
     return {"seconds": seconds, "ratio": snapshot / bare}
 
 
+def measure_trial(data: Path, index: str) -> dict[str, Any]:
+    with fresh_node(data, index) as node:
+        server, begun = node.server, time.monotonic()
+        node.query("check")
+        checking = time.monotonic() - begun
+        paths = {"program": str(server.binary), "config": str(server.config_file), "state_dir": str(node.backup)}
+        trial = node.query("trial", user=getpass.getuser(), **paths)
+    print(f"  {trial['problem'] or trial['served']['sentence']}; live server {node.costs['trial']['server']} CPU s")
+    print(f"  trial {trial['seconds']} s / data check {checking:.1f} s: {trial['seconds'] / checking:.2f}")
+    return {"seconds": trial["seconds"], "ratio": trial["seconds"] / checking}
+
+
 def show(label: str, value: float, target: float) -> None:
     print(f"  {label}: {value:.2f} (target {target:.3g}: {'met' if value <= target else 'MISSED'})", flush=True)
 
 
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/bench/verification", description=__doc__)
-    parser.add_argument("--parts", nargs="*", choices=["cost", "downtime"], default=["cost", "downtime"])
+    parser.add_argument("--parts", nargs="*", choices=PARTS, default=PARTS)
     parser.add_argument("--sizes", nargs="+", choices=list(production.SIZES), default=["2m", "20m"])
     parser.add_argument("--indexes", nargs="+", choices=INDEXES, default=INDEXES)
     parser.add_argument("--repeat", type=int, default=5, help="restarts by each method (default: 5)")
@@ -192,11 +207,16 @@ def parse() -> argparse.Namespace:
 
 def main() -> None:
     options = parse()
+    measure = {
+        "cost": measure_cost,
+        "downtime": partial(measure_downtime, repeat=options.repeat),
+        "trial": measure_trial,
+    }
     for size, index in itertools.product(options.sizes, options.indexes):
         data = data_set(options.directory.absolute(), size, index)
         for part in options.parts:
             print(f"{size}, {index}: {part} (load average {os.getloadavg()[0]:.1f})", flush=True)
-            result = measure_cost(data, index) if part == "cost" else measure_downtime(data, index, options.repeat)
+            result = measure[part](data, index)
             Path(f"{data}-{part}.json").write_text(json.dumps(result, indent=2) + "\n", "utf-8")
     print(f"The data and the results are in {options.directory}")
 

@@ -51,8 +51,16 @@ def verify(options: Options) -> Iterator[Any]:
     yield module.Verification(_with_defaults(module.job.ARGUMENTS, options)).run()
 
 
+def trial(options: Options) -> Iterator[Any]:
+    control = _plugin("module_utils._influxdb_trial.control")
+    params = _with_defaults(control.ARGUMENTS, {**options, "run_id": "bench", "verify_files": False})
+    result = control.trial(params, False)
+    control.trial({**params, "state": "absent"}, False)
+    yield result
+
+
 if __name__ == "__main__":
-    step = {"count": count, "check": check, "snapshot": snapshot, "verify": verify}[sys.argv[1]]
+    step = {"count": count, "check": check, "snapshot": snapshot, "verify": verify, "trial": trial}[sys.argv[1]]
     for result in step(json.loads(sys.stdin.readline())):
         print(json.dumps(result), flush=True)
         if not sys.stdin.readline():
