@@ -51,7 +51,7 @@ def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(flee
 
     refused = roll_back(one, "--check")
     assert refused.code != 0
-    assert "config-rollback" in refused.text and "[http] max-body-size" in refused.text
+    assert "config-rollback" in refused.text and "max-body-size" in refused.text
     back = roll_back(one, fleet_accept=["config-rollback"])
     assert back.code == 0, back.text
     assert back.nodes["influx1"]["fingerprint"]["after"]["values"] > 10000

@@ -102,12 +102,14 @@ def tables(text):
             found.append((header.group(1).lower(), {}))
         elif value:
             found[-1][1][value.group(1).lower()] = re.sub(r'^"(.*)"$', r"\1", value.group(2))
+    if "reporting-enabled" in found[0][1]:  # Debian's builds
+        found[0][1]["reporting-disabled"] = "false" if found[0][1].pop("reporting-enabled") == "true" else "true"
     return found
 
 
 def apply_diagnostics(settings, rows):
     # type: (Dict[str, str], Any) -> None
-    """Prefer what the running server reports: the file may have changed since its start. It reports only some settings, from 1.3."""
+    """Prefer what the running server reports: the file may have changed since its start. It reports only some settings."""
     for row in [one for one in rows if re.match(r"config(-|$)", one["_name"] or "")]:
         section = DIAGNOSTICS.get(row["_name"][7:], row["_name"][7:])
         for key, value in row.items():

@@ -87,7 +87,8 @@ class InfluxdbObserver(Observer):
         # type: () -> Dict[str, Any]
         environ = self._environment()
         found = settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
-        settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
+        if self._api.version >= [1, 3]:
+            settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
         self._meta_dir = found["settings"].get("[meta] dir", "")
         return found
 

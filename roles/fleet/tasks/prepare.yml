@@ -25,7 +25,7 @@
         rolespec_validate: false
       when: __fleet_run.direction == 'upgrade' or (__fleet_run.direction == 'rollback' and fleet_node.stages_rollback | default(false))
 
-    - name: Fail on the blockers that staging found
+    - name: Check the staged change
       ansible.builtin.fail:
         msg: "{{ fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | join('. ') }}."
       when: fleet_findings | dbfleet.upgrade.fleet('speaking_against', fleet_accept) | length > 0

@@ -153,6 +153,8 @@ func newEngine(config *run.Config, raft *raftDB, private string) (*run.Server, e
 	inner.Meta.Dir = filepath.Join(private, "meta")
 	// The engine's backup protocol is too new, so it listens on an unadvertised port.
 	inner.BindAddress = "127.0.0.1:0"
+	// These versions serve the profiling pages whatever the setting.
+	inner.HTTPD.PprofEnabled = true
 	if err := writeEngineMeta(inner.Meta.Dir, raft); err != nil {
 		return nil, err
 	}
