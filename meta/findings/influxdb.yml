@@ -115,7 +115,7 @@ measurement-name:
   action: None. After a rollback they stay hidden until the next upgrade.
 metadata-since:
   severity: blocker
-  meaning: A rollback to 0.10 or 0.11 loses the metadata that was created since the upgrade.
+  meaning: A rollback to 0.10 or 0.11 undoes the changes to databases, users, privileges and passwords since the upgrade.
   action: Export what you need, then accept the finding.
 metastore-cluster:
   severity: error

@@ -104,6 +104,10 @@ databases:
       description: Name and query.
       type: list
       elements: dict
+password_digests:
+  description: By user, a value that changes when the password is set. It is not the password's hash.
+  returned: success
+  type: dict
 users:
   description: The users by name.
   returned: success
@@ -169,7 +173,11 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import counts, load
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
+    counts,
+    load,
+    password_digests,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.stored_metadata import to_api_metadata
 
 try:
@@ -182,7 +190,8 @@ def info(path):
     # type: (str) -> Dict[str, Any]
     """Return the result of the module."""
     found = load(os_path(path))
-    return dict(found, counts=counts(found), metadata=to_api_metadata(found), changed=False)
+    digests = password_digests(os_path(path))
+    return dict(found, counts=counts(found), metadata=to_api_metadata(found), password_digests=digests, changed=False)
 
 
 def main():

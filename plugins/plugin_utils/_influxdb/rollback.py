@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
@@ -77,15 +78,23 @@ def _is_operators(place: keys.Place, version: str) -> bool:
 
 def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding]:
     """Return a finding for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
-    created = [item for item in _objects(now) if item not in _objects(before)]
-    if not created:
+    old, new = _objects(before), _objects(now)
+    digests = before.get("password_digests", {})
+    changes = {
+        "Created since the upgrade": [item for item in new if item not in old],
+        "Removed since the upgrade": [item for item in old if item not in new and not item.startswith("shard ")],
+        "Passwords set since the upgrade": [
+            user for user, digest in now.get("password_digests", {}).items() if digests.get(user, digest) != digest
+        ],
+    }
+    sentences = [f"{heading}: {name_list(items, 5)}" for heading, items in changes.items() if items]
+    if not sentences:
         return []
-    more = f" and {len(created) - 5} more" if len(created) > 5 else ""
     return [
         finding(
             "metadata-since",
             "blocker",
-            f"Created since the upgrade: {', '.join(created[:5])}{more}. A rollback to {source} restores the earlier metadata",
+            f"{'. '.join(sentences)}. A rollback to {source} restores the earlier metadata",
             "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
             " New shards are moved beside the data directory (.dbfleet-aside)",
         )
@@ -95,6 +104,13 @@ def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding
 def _objects(metadata: Facts) -> list[str]:
     """List the objects in a metastore, except those of _internal."""
     found = [f"user {user['name']}" for user in metadata["users"]]
+    for user in metadata["users"]:
+        privileges = {"all databases": "admin" if user.get("admin") else "", **user.get("grants", {})}
+        found += [
+            f"privilege {privilege} of {user['name']} on {name}"
+            for name, privilege in privileges.items()
+            if privilege not in ("", "NO PRIVILEGES")
+        ]
     for database in metadata["databases"]:
         name = database["name"]
         if name == "_internal":

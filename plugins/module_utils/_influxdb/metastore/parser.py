@@ -13,6 +13,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
 import io
 import json
 import os
@@ -54,8 +55,19 @@ def parse_metastore(message, name="The metastore"):
 def load(path):
     # type: (str) -> Dict[str, Any]
     """Parse a file: as a bare metastore if its name starts with meta.db, otherwise as a backup."""
-    is_bare = os.path.basename(path).startswith("meta.db")
-    return (parse_metastore if is_bare else parse)(content_of(path), to_native(to_bytes(path)))
+    return (parse_metastore if _is_bare(path) else parse)(content_of(path), to_native(to_bytes(path)))
+
+
+def _is_bare(path):
+    # type: (str) -> bool
+    return os.path.basename(path).startswith("meta.db")
+
+
+def password_digests(path):
+    # type: (str) -> Dict[str, str]
+    """Return a digest of each user's salted hash in a file that load() has accepted. It shows a change, and does not help to guess."""
+    hashes = password_hashes(content_of(path) if _is_bare(path) else metastore_in(content_of(path)))
+    return {name: hashlib.sha256(to_bytes(value)).hexdigest()[:16] for name, value in hashes.items()}
 
 
 def content_of(path):

@@ -455,7 +455,7 @@ def metadata(*names: str, shards: tuple[int, ...] = (1,)) -> dict[str, Any]:
     databases = [
         {"name": name, "continuous_queries": [], "retention_policies": [policy]} for name in (*names, "_internal")
     ]
-    return {"users": [{"name": "admin"}], "databases": databases}
+    return {"users": [{"name": "admin"}], "databases": databases, "password_digests": {"admin": "1"}}
 
 
 @pytest.mark.parametrize(
@@ -465,6 +465,9 @@ def metadata(*names: str, shards: tuple[int, ...] = (1,)) -> dict[str, Any]:
         (metadata("a", shards=(1, 2)), "shard 2 of a.default"),
         (metadata("a", "b"), "database b, retention policy b.default, shard 1 of b.default"),
         (metadata("a", *"bcd"), "and 4 more"),
+        ({**metadata("a"), "users": []}, "Removed since the upgrade: user admin"),
+        ({**metadata("a"), "users": [{"name": "admin", "grants": {"a": "READ"}}]}, "privilege READ of admin on a"),
+        ({**metadata("a"), "password_digests": {"admin": "2"}}, "Passwords set since the upgrade: admin"),
     ],
 )
 def test_rollback_data_loss_must_be_accepted(now: dict[str, Any], lost: str | None) -> None:
