@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import is_verified, nothing_to_do
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import comparison
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import accepted_ids, comparison
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
@@ -45,6 +45,11 @@ def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
     node: dict[str, Any] = {"name": host}
     node.update({key: entry[key] for key in ("cluster", "wave", "from", "to") if key in entry})
     node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})
+    if "findings" in node:  # the plan marks only its own
+        accept = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
+        node["findings"] = [
+            {**one, "accepted": one["severity"] == "blocker" and one["id"] in accept} for one in node["findings"]
+        ]
     if facts.get("fleet_fingerprint"):
         node["fingerprint"] = comparison(facts)
     if "compared" in (facts.get("fleet_service") or {}):

@@ -164,6 +164,8 @@ def _rolled_back(node: NodeReport, context: _Context) -> list[str]:
 
 
 def _unverified(node: NodeReport, context: _Context) -> list[str]:
+    if node["data"] == "same":
+        return ["The node serves all its data. Fix what its details report about the service or the package.", AGAIN]
     if node["data"] == "differs":
         return [
             "The node serves, but its data differs. Review the differences in its details.",

@@ -256,7 +256,10 @@ def _failure_clause(group: Nodes, back: bool) -> str:
         phrase = f"was rolled back to {node['to' if back else 'from']} and serves"
     if node["status"] in ("unverified", "rollback_unverified"):
         results = dict.fromkeys(_UNVERIFIED.get(one["data"], "is not verified") for one in group)
-        phrase += f", but {_verb(group, 'its', 'their')} data {' or '.join(results)}"
+        if all(one["data"] == "same" for one in group):  # the reason is the service or the package
+            phrase += f", but {_verb(group, 'needs', 'need')} attention"
+        else:
+            phrase += f", but {_verb(group, 'its', 'their')} data {' or '.join(results)}"
     if len(group) == 1 and node["status"] == "failed" and node["phase"]:
         phrase = f"failed in the {node['phase']} {'hook' if node['phase'] in HOOKS else 'phase'}"
     return f"{fmt.names([node['name'] for node in group])} {phrase}"

@@ -37,7 +37,9 @@
         fleet_outcome:
           status: refused
           phase: stage
-          reason: "{{ ansible_failed_task.name }}: {{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+          reason: "{{ '' if 'What to do' in __fleet_reason else ansible_failed_task.name ~ ': ' }}{{ __fleet_reason }}"
+      vars:
+        __fleet_reason: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
 
     - name: Show why the node is not ready
       dbfleet.upgrade.node_journal:

@@ -12,6 +12,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import results
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import (
@@ -138,3 +139,32 @@ def test_query_that_only_counted_does_not_read_as_values_compared(verified, clai
     before = {"level": "points", "totals": {"databases": 1, "values": 9}}
     result = {"fingerprint": before, "differences": [], "difference_count": 0, "additions": []}
     assert claim in report_of(host(query_record(before, {**result, "verified_values": verified})))["verdict"]
+
+
+def service(before, after):
+    return rule.judge(before, after, [], lambda _difference: False, [])
+
+
+OPENED = service({"anonymous": {"querying": "refused"}}, {"anonymous": {"querying": "allowed"}})
+
+
+def test_a_changed_service_fails_a_node_whose_data_is_the_same():
+    facts = host(SAME, service=OPENED)
+    assert not passes_gate(facts)
+    assert failure(facts, node_objection(facts))["status"] == "failed"
+    assert failure(host(SAME, service=service({"jobs": {}}, {})), "")["status"] == "unverified"
+
+
+@pytest.mark.parametrize(
+    ("facts", "words"),
+    [
+        ({"service": OPENED}, "querying without credentials: refused -> allowed"),
+        ({"swap": {"outcome": "restored", "unconfigured": "The script failed."}}, "The script failed"),
+    ],
+)
+def test_a_rollback_that_needs_attention_fails_the_run(facts, words):
+    node = host(SAME, **facts)
+    report = report_of({**node, "fleet_outcome": rollback_outcome(node)}, direction="rollback")
+    assert not report["ok"]
+    assert "serves, but needs attention" in report["verdict"] and words in report["verdict"]
+    assert ("<h3>Service</h3>" in page(report)) == ("service" in facts)
