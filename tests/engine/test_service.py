@@ -98,7 +98,7 @@ def test_a_changed_secret_is_named_and_not_shown(service):
     service.restart(http={"shared-secret": "second-secret"})
     result = service.call("compared")
     assert "[http] shared-secret: *** -> ***" in result["objection"]
-    assert "t-secret" not in f"{predicted}{result}{(service.directory / 'service.json').read_text()}"
+    assert "first-secret" not in f"{predicted}{result}{(service.directory / 'service.json').read_text()}"
     assert "second-secret" not in f"{predicted}{result}"
 
 
@@ -168,3 +168,19 @@ def test_the_baseline_of_an_unverified_restart_is_kept(service):
     assert service.call("compared", accept=["jobs-stopped", "service-changed"])["objection"] == ""
     service.call("recorded")
     assert service.call("compared")["changes"] == []
+
+
+def test_the_target_binary_is_asked_whether_it_parses_the_continuous_queries(service, monkeypatch):
+    observe = InfluxdbObserver.observe
+
+    def with_new_keyword(observer):
+        found = observe(observer)
+        return {
+            **found,
+            "queries": {name: text.replace(".rollup ", ".select ") for name, text in found["queries"].items()},
+        }
+
+    monkeypatch.setattr(InfluxdbObserver, "observe", with_new_keyword)
+    [finding] = service.predict()["findings"]
+    assert (finding["id"], finding["severity"]) == ("jobs-stopped", "blocker")
+    assert '"hourly" on "db": runs -> does not parse: found SELECT' in finding["message"]

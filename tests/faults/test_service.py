@@ -34,6 +34,7 @@ def test_authentication_stays_on_in_a_rollback(fleet, source):
     accept = ["metadata-since", "access-network"] if source == "0.11.1" else []
     admin = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"} if accept else ADMIN
 
+    assert "api-credentials" in roll_back(one, "--check").text
     back = roll_back(one, fleet_accept=accept, **admin)
     assert back.code == 0, back.text
     assert one.version("influx1") == source

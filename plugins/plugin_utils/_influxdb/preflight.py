@@ -41,12 +41,16 @@ SYMPTOMS = (
 """Findings of any server that cannot start. These checks are repeated once the old version runs."""
 
 
-def preflight(node: InfluxNode, target: str, offer: Facts, merged: Facts, rollback_package: Facts) -> list[Finding]:
+def preflight(
+    node: InfluxNode, target: str, offer: Facts, merged: Facts, rollback_package: Facts, direction: str = "upgrade"
+) -> list[Finding]:
     """Return all findings for a node.
 
     offer describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
     change skips the checks, because its service may be down.
     """
+    if direction != "upgrade":
+        return [] if node["resume"] else _rollback_findings(node)
     if node["resume"]:
         return _resumable(node["resume"], target)
     if node["trap"]:
@@ -73,6 +77,17 @@ def preflight(node: InfluxNode, target: str, offer: Facts, merged: Facts, rollba
         *index_findings(node, target),
         *reverted_findings(node),
     ]
+
+
+def _rollback_findings(node: InfluxNode) -> list[Finding]:
+    """A server that is down or hangs is a reason to roll back, and so may be one that rejects the credentials."""
+    found = [
+        one for one in check(node, node["version"], ("api", "process", "config")) if one["id"] != "api-unreachable"
+    ]
+    acceptable: list[Finding] = [
+        {**one, "severity": "blocker"} if one["id"].startswith("api-") else one for one in found
+    ]
+    return [*of_restart(node["service"]), *acceptable]
 
 
 def _without_symptoms(findings: list[Finding]) -> list[Finding]:

@@ -31,7 +31,7 @@
 
     - name: Report the metadata that the rollback loses
       ansible.builtin.set_fact:
-        fleet_findings: "{{ __influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, fleet_kept.last.source) }}"
+        fleet_findings: "{{ fleet_findings + (__influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, fleet_kept.last.source)) }}"
       vars:
         __influxdb_before: "{{ __influxdb_metadata.results[0] }}"
         __influxdb_now: "{{ __influxdb_metadata.results[1] }}"

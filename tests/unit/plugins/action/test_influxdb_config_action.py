@@ -58,6 +58,8 @@ class Node(influxdb_config.ActionModule):
     ) -> dict[str, Any]:
         if module_name == "dbfleet.upgrade.node_note":
             return self._note(module_args["path"], module_args["content"].encode())
+        if module_name == "ansible.legacy.file":
+            return self._note(module_args["dest"], module_args["src"].encode())
         assert module_name == "ansible.legacy.slurp"
         data = self.files.get(module_args["src"], b"none")
         failures = {b"locked": "no permission", b"none": "file not found"}
@@ -189,3 +191,32 @@ def test_validate_with_checks_the_file_once_it_is_written(check_mode, existing, 
 def test_validate_with_fails_on_errors_and_deprecated_settings(response):
     with pytest.raises(FleetError, match=r"\[cluster\]"):
         Node({PATH: OLD.encode()}, new=response).merge(dest=DEST, validate_with="/new/influxd")
+
+
+SAVED = "/backup/swap/files/0"
+BEFORE = PACKAGED.replace("[http]\n", "") + OLD
+EDITED = MERGED + "[coordinator]\n  max-select-point = 5\n"
+
+
+@pytest.mark.parametrize(
+    ("current", "placed", "old", "expected"),
+    [
+        (MERGED, MERGED, "1.3.9", SAVED),
+        (EDITED, MERGED, "1.3.9", PATH),
+        (BEFORE + "# a comment\n", "", "1.3.9", PATH),
+        (MERGED, None, "1.3.9", SAVED),
+        (EDITED, None, "1.3.9", PATH),
+        (EDITED, MERGED, "0.13.0", BEFORE + "\n[cluster]\n  max-select-point = 5\n"),
+    ],
+)
+def test_a_rollback_stages_the_saved_file_only_if_nothing_was_edited(current, placed, old, expected):
+    """placed is None for the backup of an earlier release."""
+    before = {"files": [{"existed": True, "copy": "files/0"}], "tracks_edits": placed is not None}
+    files = {PATH: current.encode(), SAVED: BEFORE.encode(), "/backup/swap/before.json": json.dumps(before).encode()}
+    if placed:
+        files["/backup/swap/placed.json"] = json.dumps({PATH: hashlib.sha256(placed.encode()).hexdigest()}).encode()
+    node = Node(files)
+    options = {"path": PATH, "program": "/usr/bin/influxd", "backup_dir": "/backup", "environment": {}, "dest": DEST}
+    result = node._carry_back({**options, "from_version": "1.4.3", "to_version": old}, {})
+    assert node.files[DEST].decode() == expected
+    assert "hunter2" not in json.dumps(result)

@@ -595,3 +595,26 @@ def test_a_service_that_would_not_start_again_as_it_runs_is_not_touched(
     node = influxdb_node.asked(configured(service=service), ANSWER, SHARDS, "", WISHES)
     found = influxdb_preflight.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
     assert [(one["id"], one["severity"]) for one in found if one["id"].startswith("restart")] == expected
+
+
+def test_an_interrupted_upgrade_is_planned_from_its_source_although_the_target_responds():
+    interrupted = configured(state={**LOOK["state"], "swap": DIED})
+    node = influxdb_node.asked(interrupted, {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
+    assert influxdb_summaries.summary(node, {}, "east", 0)["version"] == "1.3.9"
+
+
+def test_repeating_an_unverified_rollback_does_not_undo_the_upgrade_before():
+    state = {**LOOK["state"], "backups": ["influxdb-1.2.4-1.3.9", "influxdb-1.3.9-1.4.3"]}
+    assert influxdb_rollback.kept(known(state=state))["last"]["source"] == "1.2.4"
+    unverified = known(state={**state, "unproved": [{"id": "influxdb-1.3.9-1.4.3", "since": 0}]})
+    assert influxdb_rollback.kept(unverified)["last"] is None
+    assert influxdb_rollback.unproved(unverified, "rollback")["id"] == "influxdb-1.3.9-1.4.3"
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected"), [("credentials", [("api-credentials", "blocker")]), ("unreachable", [])]
+)
+def test_a_rollback_needs_credentials_but_no_running_server(reason, expected):
+    node = influxdb_node.asked(configured(), {"reason": reason, "msg": "no"}, SHARDS, "", WISHES)
+    found = influxdb_preflight.preflight(node, "", {}, {}, {}, "rollback")
+    assert [(one["id"], one["severity"]) for one in found] == expected
