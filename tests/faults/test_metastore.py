@@ -55,7 +55,7 @@ def test_everything_comes_through_and_back_again(fleet: Callable[..., Fleet]) ->
         "meta.db", "snapshots", "influxdb",
     ]  # fmt: skip
 
-    back = one.run(playbook="rollback", fleet_hosts="influxdb")
+    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["access-network"])
     assert back.code == 0, back.text
     assert one.version("influx1") == "0.11.1"
     assert holdings(one) == before
@@ -128,7 +128,7 @@ def test_rollback_needs_consent_to_lose_metadata(fleet: Callable[..., Fleet]) ->
     assert refused.code != 0
     assert "database since" in refused.text
     assert one.version("influx1") == "1.4.3"
-    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["metadata-since"])
+    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["metadata-since", "access-network"])
     assert back.code == 0, back.text
     assert one.version("influx1") == "0.11.1"
 
@@ -183,7 +183,7 @@ def test_shards_of_old_engines_are_converted_and_come_back(fleet: Callable[..., 
     assert one.sh("influx1", "find /var/lib/influxdb/data -not -user influxdb") == ""
     assert "6 shards with 3200 points converted" in " ".join(run.nodes["influx1"]["swap"]["notes"])
 
-    back = one.run(playbook="rollback", fleet_hosts="influxdb")
+    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["access-network"])
     assert back.code == 0, back.text
     assert one.version("influx1") == "0.10.3"
     assert rows(one) == before

@@ -20,7 +20,7 @@ MARKS = [
     pytest.param(task("influxdb", "Inspect the package, service, processes and default directories"), id="detect"),
     pytest.param(task("influxdb", "Check that a rollback package is available"), id="preflight"),
     pytest.param(task("fleet", "Plan"), id="plan"),
-    pytest.param(task("influxdb", "Test that the new version starts with the configuration"), id="stage"),
+    pytest.param(task("influxdb", "Test that the version starts with the configuration"), id="stage"),
     pytest.param(task("influxdb", "Take the fingerprint"), id="backup"),
     pytest.param(
         task("influxdb", "Swap to the target version"), id="upgrade", marks=[pytest.mark.sample, pytest.mark.smoke]

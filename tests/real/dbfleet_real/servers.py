@@ -113,7 +113,7 @@ SERVERS = {
         version=lambda address: Influx(address).wait(),
         holdings="influxdb/holdings.py",
         client=_influxdb,
-        accept=["metadata-since"],
+        accept=["metadata-since", "access-network"],
         settings={"influxdb_convert_shards": True},
     ),
     "influxdb-data": Server(
