@@ -13,9 +13,6 @@ from testinfra.host import Host
 
 NODES = ["db1", "db2", "db3"]
 STATE = "/var/lib/dbfleet"
-FLAG = "maintenance_mode = false"
-ADDED = ("", "[couchdb]", FLAG)
-"""What the upgrade adds to the last file of the configuration, beside comments."""
 
 
 def test_new_version_serves(couch: Couch) -> None:
@@ -38,7 +35,7 @@ def test_node_is_in_service(couch: Couch) -> None:
 
 def test_no_maintenance_flag_is_left_for_the_next_start(couch: Couch, configuration: list[str]) -> None:
     assert couch.get("_node", "_local", "_config", "couchdb")["maintenance_mode"] == "false"
-    assert {line for line in configuration if line.startswith("maintenance_mode")} <= {FLAG}
+    assert [line for line in configuration if line.startswith("maintenance_mode")] == []
 
 
 def test_view_returns_every_account(couch: Couch) -> None:
@@ -74,8 +71,8 @@ def test_configuration_is_unchanged_and_has_no_dpkg_leftovers(
 
 
 def settings(configuration: list[str]) -> list[str]:
-    """Return the custom settings."""
-    return [line for line in configuration if line not in ADDED and not line.endswith("by dbfleet.upgrade")]
+    """Return the lines without the blank ones, which CouchDB adds when it writes a file."""
+    return [line for line in configuration if line]
 
 
 def test_default_settings_are_those_of_the_version(host: Host) -> None:

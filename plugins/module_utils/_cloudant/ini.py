@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import c
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 
 try:
-    from typing import Dict, Iterable, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, Iterable, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
     Version = Tuple[int, ...]
@@ -140,7 +140,7 @@ def without_headers(lines, numbers):
 def require_same(path, before, after, own):
     # type: (str, str, str, Iterable[Name]) -> None
     """Fail unless every version reads the same from both texts, apart from the own keys."""
-    changed = set()
+    changed = set()  # type: Set[Name]
     for version in DIALECTS:
         old, new = dict(_entries(before, version)), dict(_entries(after, version))
         changed.update(name for name in set(old) | set(new) if old.get(name) != new.get(name))

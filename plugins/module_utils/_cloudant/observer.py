@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import re
 import shutil
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
@@ -50,8 +51,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 PUBLIC, FOR_ADMINISTRATORS = ("/", "/_up"), ("/_all_dbs", "/_active_tasks")
 """The requests made without credentials. Access to each database is compared through its _security."""
 NO_SETTINGS = ("admins", "features", "vendor")
-NETWORK = ("[chttpd]", "[httpd]", "[ssl]", "[prometheus]", "[daemons]", "[chttpd_auth]", "[couch_httpd_auth]", "[admins]")
-"""The sections that decide where the server listens and whom it admits."""
+_LISTENING = r"\] (bind_address|port|additional_port|enable|httpsd)$|^(vm\.args|environment) "
+_ADMITTING = r"\] (require_valid_user\w*|admin_only_all_dbs|authentication_handlers)$"
+CAUSES = {"anonymous": _ADMITTING, "listeners": _LISTENING, "tls": _LISTENING}
+"""The settings whose change explains a difference of another kind."""
 
 
 def label(name):
@@ -128,6 +131,11 @@ class CloudantObserver(Observer):
 
 class CouchdbObserver(CloudantObserver):
     """Besides the kinds, an observation has the version, and as evidence the digests of the configured values and the unsaved keys."""
+
+    def __init__(self, params, baseline):
+        # type: (Found, Found) -> None
+        super(CouchdbObserver, self).__init__(params, baseline)
+        self._live = {}  # type: Settings
 
     def parts(self):
         # type: () -> List[Callable[[], Found]]
@@ -235,9 +243,9 @@ class CouchdbObserver(CloudantObserver):
             return label(("admins", difference.name)) in edited
         if difference.kind == "settings":
             return difference.name in edited if difference.name.startswith("[") else self.files_were_edited(after)
-        if difference.kind in ("listeners", "tls", "anonymous"):
-            changed = [one.name for one in rule.differences(self.baseline, after) if one.kind == "settings" and self.is_edit(one, after)]
-            return any(name.startswith(NETWORK) or not name.startswith("[") for name in changed)
+        if difference.kind in CAUSES:
+            changed = [one for one in rule.differences(self.baseline, after) if one.kind == "settings"]
+            return any(re.search(CAUSES[difference.kind], one.name) and self.is_edit(one, after) for one in changed)
         return super(CouchdbObserver, self).is_edit(difference, after)
 
 

@@ -36,10 +36,11 @@ FORMATS = (
     (("couch_httpd_auth", "pbkdf2_prf"), "sha"),
     (("couch_httpd_auth", "iterations"), "10"),
 )
-FORMATS_TEXT = (
+FORMATS_TEXT = functools.reduce(
+    lambda text, setting: ini.put(text, *setting),
+    FORMATS,
     "; Added by dbfleet.upgrade: keeps checksums and password hashes readable by CouchDB 3.3 and earlier.\n"
-    "; Once no node needs a rollback to such a version, delete this file and restart CouchDB.\n"
-    + "".join("[{0}]\n{1} = {2}\n".format(name[0], name[1], value) for name, value in FORMATS)
+    "; Once no node needs a rollback to such a version, delete this file and restart CouchDB.\n",
 )
 SHA1_HASH = "-pbkdf2:sha-", "-pbkdf2-"
 """Two prefixes of the same kind of administrator's hash. Before 3.4, CouchDB takes a value with the first for a password."""

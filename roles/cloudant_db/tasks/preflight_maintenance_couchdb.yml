@@ -24,7 +24,7 @@
   vars:
     cloudant_db_wanted: "{{ cloudant_db_next }}"
     cloudant_db_undone_dir: "{{ fleet_state_dir }}/backup/{{ fleet_kept.last.id | default('') }}"
-  when: "'copies' in __cloudant_db_shards"
+  when: "'copies' in __cloudant_db_shards and cloudant_db_next != cloudant_db_node.running"
 
 - name: Record the findings
   ansible.builtin.set_fact:

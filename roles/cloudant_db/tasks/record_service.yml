@@ -6,6 +6,14 @@
     cloudant_db_undone_dir: "{{ cloudant_db_backup_dir }}"
   when: cloudant_db_flavour == 'couchdb'
 
+- name: Require that no user would be locked out since preflight
+  ansible.builtin.fail:
+    msg: "{{ __cloudant_db_locked_out | join('; ') }}"
+  when: __cloudant_db_locked_out | length > 0
+  vars:
+    __cloudant_db_locked_out: "{{ __cloudant_db_predicted.findings | default([]) | selectattr('id', 'eq', 'logins-lost') | list
+      | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
+
 - name: Record the service
   dbfleet.upgrade.node_service:
     state: recorded

@@ -25,6 +25,9 @@
         sources: [cache]
       register: __cloudant_db_old
 
+    - name: Include the administrators' passwords that were set while the node was drained
+      ansible.builtin.include_tasks: prepare_config.yml
+
     - name: Install the version
       dbfleet.upgrade.node_swap:
         state: restored

@@ -7,7 +7,7 @@ cloudant_db_replaced: "{{ fleet_plan_node.from if cloudant_db_wanted == fleet_pl
 cloudant_db_versions: "{{ __cloudant_db_cluster.versions | default({}) | list }}"
 # The version that preflight checks the node for.
 cloudant_db_next: "{{ fleet_target_version if hostvars['localhost'].fleet_run.direction == 'upgrade'
-  else fleet_kept.last.source | default(cloudant_db_node.running) }}"
+  else (fleet_kept.unfinished or fleet_kept.last).source | default(cloudant_db_node.running) }}"
 cloudant_db_balancer_list: "{{ cloudant_db_balancers | dbfleet.upgrade.fleet('as_list') }}"
 cloudant_db_record: "{{ __cloudant_db_recorded | dbfleet.upgrade.cloudant_db('read_note') }}"
 cloudant_db_is_changed: "{{ __cloudant_db_begun.stat.exists if cloudant_db_flavour == 'couchdb' else fleet_plan_node.one_way }}"

@@ -155,6 +155,7 @@ def test_differences_that_nobody_made_are_found(start_couchdb, tmp_path):
     vm_args = server.directory / "vm.args"
     vm_args.write_text(vm_args.read_text() + "-kernel inet_dist_listen_min 1025\n")
     os.utime(vm_args, (0, 0))  # as a package installs it
+    server.put(f"{CONFIG}/chttpd_auth/timeout", "9")  # an edit excuses only what it can cause
     server.password = "changed"
     server.configure({"admins": {server.user: server.password}})
     service.params["password"] = server.password
