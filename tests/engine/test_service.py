@@ -6,6 +6,7 @@
 
 import os
 import shutil
+import time
 
 import pytest
 
@@ -64,7 +65,8 @@ def service(start_server, tmp_path, monkeypatch):
     server.query(QUERY.format("rollup"))
     server.query("""CREATE SUBSCRIPTION "feed" ON "db"."autogen" DESTINATIONS ALL 'udp://127.0.0.1:9'""")
     server.restart()
-    return Service(server, tmp_path)
+    (tmp_path / "backup" / "change").mkdir(parents=True)
+    return Service(server, tmp_path / "backup" / "change")
 
 
 def ids(result):
@@ -127,6 +129,16 @@ def test_changes_by_operators_and_clients_are_notes(service):
         ("administrators", "edited"),
         ("jobs", "edited"),
     ]
+
+
+def test_an_edit_while_the_node_waits_for_its_wave_takes_effect_with_the_restart(service):
+    (service.directory.parents[1] / "lock").touch()
+    time.sleep(1.1)  # a process's start time has a resolution of one second
+    config = service.server.config_file
+    config.write_text(config.read_text().replace("[http]", "[http]\npprof-enabled = false"))
+    service.call("recorded")
+    service.restart(http={"pprof-enabled": False})
+    assert [(one["kind"], one["status"]) for one in service.call("compared")["changes"]] == [("anonymous", "edited")]
 
 
 def test_restored_metadata_brings_back_an_administrator(service):

@@ -15,7 +15,7 @@ import os
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import concealed, digest
@@ -44,7 +44,11 @@ def record(observer_class, params, check_mode):
     # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
     """Save the baseline. That of a restart that was never verified stays, because a new one would hide what it changed."""
     earlier = _read(params)
-    observation, announced = observer_class(params, {}).observe(), params["announced"]
+    observer = observer_class(params, {})
+    observation, announced = observer.observe(), params["announced"]
+    run_lock = os.path.normpath(os.path.join(params["backup_dir"], os.pardir, os.pardir, lock.NAME))
+    if os.path.exists(run_lock):  # an earlier edit is the subject of preflight, not of this run
+        observation["pending"] = observer.pending_edits(observation, os.path.getmtime(run_lock))
     has_begun = os.path.exists(os.path.join(params["backup_dir"], "swap", "before.json"))
     if earlier and not earlier["verified"] and has_begun and earlier["observation"]["process"] != observation["process"]:
         observation = earlier["observation"]

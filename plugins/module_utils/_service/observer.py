@@ -114,7 +114,14 @@ class Observer(object):
         unedited = (digest(""), self.baseline.get("staged"))
         changed = [path for path in now if now[path] != known.get(path) and now[path] not in unedited]
         emptied = [path for path in known if known[path] != digest("") == self._digest(path)]
-        return any(not os.path.exists(path) or os.path.getmtime(path) > self.baseline["time"] for path in changed + emptied)
+        is_edited = any(not os.path.exists(path) or os.path.getmtime(path) > self.baseline["time"] for path in changed + emptied)
+        return is_edited or bool(self.baseline.get("pending"))
+
+    def pending_edits(self, observation, since):
+        # type: (Dict[str, Any], float) -> List[str]
+        """Return the files that were edited after a time, and that the running process has not read."""
+        started = max([since] + [one["started"] or 0 for one in self.processes[:1]])
+        return [path for path, found in sorted(observation["files"].items()) if found != digest("") and os.path.getmtime(path) > started]
 
     def observe(self):
         # type: () -> Dict[str, Any]
