@@ -71,17 +71,23 @@ def name_of(protocol, port):
     return "{0} port {1}".format(protocol, port)
 
 
+def is_loopback(address):
+    # type: (str) -> bool
+    return address in ("::1", "localhost") or address.startswith("127.")
+
+
 def by_name(sockets, configured, proc="/proc"):
     # type: (Set[Socket], Set[int], str) -> Dict[str, str]
     """Return the addresses of each port. configured: the numbers in the settings.
 
-    A port that the kernel chose differs after each start. Such TCP ports share one name, and such UDP sockets are clients.
+    A port that the kernel chose differs after each start. Such TCP ports share one name, and count only if other hosts can reach
+    them. Such UDP sockets are clients.
     """
     first, last = map(int, procfs.read_text(proc + "/sys/net/ipv4/ip_local_port_range").split() or (32768, 60999))
     found = collections.defaultdict(set)
     for protocol, address, port in sockets:
         is_fixed = port in configured or not first <= port <= last
-        if is_fixed or protocol == "TCP":
+        if is_fixed or (protocol == "TCP" and not is_loopback(address)):
             found[name_of(protocol, port if is_fixed else "chosen at startup")].add(address)
     return {name: ", ".join(sorted(addresses)) for name, addresses in found.items()}
 

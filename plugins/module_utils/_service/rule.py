@@ -24,6 +24,7 @@ import operator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import MASK, mask_logins
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import is_loopback
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
 
 try:
@@ -126,7 +127,7 @@ def finding_id(difference):
 def _listens_wider(old, new):
     # type: (str, str) -> bool
     before = old.split(", ")
-    added = [one for one in new.split(", ") if one and one not in before and one not in ("::1", "localhost") and not one.startswith("127.")]
+    added = [one for one in new.split(", ") if one and one not in before and not is_loopback(one)]
     return bool(added) and not {"0.0.0.0", "::"}.intersection(before)
 
 
