@@ -198,7 +198,7 @@ def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> Non
     one.set("db1", "jwt_keys", "hmac:_default", base64.b64encode(b"key").decode())
     restart(one, second_address)
     wait_until("the token is accepted", lambda: status(one, "/_session", Authorization=f"Bearer {token()}") == 200)
-    found = findings(upgrade(one, LAST, "--check"))
+    found = findings(upgrade(one, LAST))
     assert "more than one bind_address" in found["package-script-fails"]
     assert '[jwt_auth] required_claims: "" -> exp' in found["defaults-differ"]
     assert "[chttpd_auth_lockout] mode: off -> enforce" in found["defaults-differ"]

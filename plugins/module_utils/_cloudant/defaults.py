@@ -47,10 +47,12 @@ def documented(text):
     # type: (str) -> Dict[Name, Optional[str]]
     """Return each key that a default.ini lists, with None if it lists several values."""
     found = {}  # type: Dict[Name, Optional[str]]
-    for line in ini.scan(COMMENTED.sub("", text), ";"):
-        if line.key and line.section:
+    for written, line in zip(ini.scan(text), ini.scan(COMMENTED.sub("", text), ";")):
+        if line.key and line.section and not written.key:
             name = (line.section, line.key)
             found[name] = line.value if found.get(name, line.value) == line.value else None
+    # A commented header does not apply to the active lines below it.
+    found.update(((line.section, line.key), line.value) for line in ini.scan(text) if line.key)
     return found
 
 
