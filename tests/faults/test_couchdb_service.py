@@ -204,7 +204,7 @@ def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> Non
     assert "[chttpd_auth_lockout] mode: off -> enforce" in found["defaults-differ"]
 
     one.sh("db1", one_address)
-    one.set("db1", "jwt_auth", "required_claims", "alg")
+    one.set("db1", "jwt_auth", "required_claims", "sig")
     passed(one, upgrade(one, LAST), LAST)
     assert status(one, "/_session", Authorization=f"Bearer {token()}") == 200
 

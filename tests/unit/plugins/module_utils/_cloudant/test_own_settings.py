@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
     config,
     config_checks,
+    defaults,
     ini,
     live_file,
     marked,
@@ -192,6 +193,11 @@ def test_a_concurrent_write_of_couchdb_is_kept(node, moment):
 def test_each_version_reads_in_its_own_way(version, expected):
     found = ini.effective(["[s]\ngone = 1\n", "[s]\nk = a;b\nk = c;d ; note\ngone = \n"], version)
     assert (found["s", "k"], ("s", "gone") in found) == (expected, version >= (3, 4))
+
+
+def test_defaults_are_read_from_comments_and_active_lines():
+    text = "[a]\n;one = 1; why\n; example = 2\n;two = x\n;two = y\n;[b]\n;three = 3\nfour = 4\n"
+    assert defaults.documented(text) == {("a", "one"): "1", ("a", "two"): None, ("b", "three"): "3", ("a", "four"): "4"}
 
 
 def test_the_harm_of_an_earlier_release_is_named(node):
