@@ -24,7 +24,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestam
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.selection import Selection, sample_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.selection import (
+    Sample,
+    Selection,
+    sample_of,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names, unless_removed
@@ -34,9 +38,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KEYS_PER_QUERY = 5000
-"""The server decodes a block of each key, up to 16 kB, before it returns the first row."""
-SMALL_INDEX, SMALL_WAL = 40 * KEYS_PER_QUERY, 2 << 20
+KEYS_PER_QUERY, QUERY_MEMORY = 40000, 128 << 20
+KEY_BYTES, POINT_BYTES = 2500, 16
+"""The server opens a cursor and decodes a block for each key and function, before it returns the first row."""
+SMALL_INDEX, SMALL_WAL = 200 << 10, 2 << 20
 """Bytes up to which a shard is queried without counting its keys first."""
 LATEST = 2**63 - 3
 ATTEMPTS = 5
@@ -134,33 +139,33 @@ class Census(object):
 
         The range is cut at the present, so that points that arrive before the snapshot cannot make up for lost ones.
         """
-        counts = self._level == "points"
+        counts, is_hot = self._level == "points", self._wal_bytes(whole.shard) > 0
         whole = whole._replace(
             fields=self._fields_of(whole.database, whole.policy),
             function="count" if counts else "first",
-            sums=counts and self._wal_bytes(whole.shard) > 0,
+            sums=counts and is_hot,
         )
         if not whole.fields:
             return
         sample = None if self._is_small(whole.shard) else self._sample(whole.shard)
-        for part in whole.cut(int(time.time()) * BILLION) or [whole]:
+        for part in (whole.cut(int(time.time()) * BILLION) if is_hot else []) or [whole]:
             for answered in self._count(part, sample):
                 yield answered
 
     def _count(self, selection, sample):
-        # type: (Selection, Optional[Tuple[List[Any], int]]) -> Iterator[Tuple[Any, Any]]
+        # type: (Selection, Optional[Sample]) -> Iterator[Tuple[Any, Any]]
         if selection.shard in self.skipped:
             return
-        parts = selection.split(sample[0]) if sample and len(sample[0]) * sample[1] > KEYS_PER_QUERY else []
+        parts = selection.split(sample.keys) if sample and _is_large(selection, sample) else []
         if not parts:
             try:
                 yield selection, selection.ask(self._api)
                 return
             except QueryFailed as failure:
                 sample = sample or self._sample(selection.shard)
-                parts = self._smaller(selection, sample[0], failure)
+                parts = self._smaller(selection, sample.keys, failure)
         for part, keys in parts:
-            for answered in self._count(part, sample and (keys, sample[1])):
+            for answered in self._count(part, sample and sample._replace(keys=keys)):
                 yield answered
 
     def _smaller(self, selection, sample, failure):
@@ -226,13 +231,19 @@ class Census(object):
         return total <= SMALL_INDEX and self._wal_bytes(shard) <= SMALL_WAL
 
     def _sample(self, shard):
-        # type: (str) -> Tuple[List[Any], int]
+        # type: (str) -> Sample
         """The files only suggest where to split, so damage to them does not matter here."""
         try:
             with Shard(self._dirs, os_path(shard)) as files:
                 return sample_of(files)
         except Damaged:
-            return [], 1
+            return Sample([], 1, 0, 0)
+
+
+def _is_large(selection, sample):
+    # type: (Selection, Sample) -> bool
+    count, points = len(sample.keys) * sample.weight, sample.points if sample.latest >= selection.first else 0
+    return count > KEYS_PER_QUERY or count * (KEY_BYTES + POINT_BYTES * points) * (1 + selection.sums) > QUERY_MEMORY
 
 
 def _was_dropped(failure):

@@ -9,12 +9,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
-import re
+import itertools
+import operator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -24,12 +25,16 @@ except ImportError:  # Python 2.7 on the node has no typing
 Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
 """One field of one series. tags: sorted pairs."""
 
-SAMPLE_SIZE = 20000
+Sample = collections.namedtuple("Sample", ["keys", "weight", "points", "latest"])
+"""Evenly spaced keys of a shard, each standing for weight keys. points: the mean size of their first blocks. latest: their last time."""
+
+SAMPLE_SIZE, DIVIDED, DECODED = 20000, 1000, 200
+"""The keys in a sample, and how many of them choose a split and show the size of blocks."""
 NUMERIC = ("float", "integer", "unsigned")
 
 
 class Selection(collections.namedtuple("Selection", "shard database policy first last fields where function sums")):
-    """fields: pairs of a measurement and its (field, type) pairs. where: triples of a tag, a pattern and whether it must match.
+    """fields: pairs of a measurement and its (field, type) pairs. where: tuples (tag, position, characters, is_in).
 
     function: count, or first to read names only. sums: also add up the numbers.
     """
@@ -41,7 +46,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         for series in api.series(self._text(api.version >= [1, 0]), self.database):
             tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
             own = fields.get(series["name"], ())
-            is_wanted = all(_matches(tags, tag, pattern) == side for tag, pattern, side in self.where)  # a damaged index adds others
+            is_wanted = all(_has(tags, *test[:3]) == test[3] for test in self.where)  # a damaged index selects others too
             for row in series.get("values") or [] if is_wanted else ():
                 sums = dict(zip(self._summed(own), row[1 + len(own) :]))
                 for (field, _type), value in zip(own, row[1:]):
@@ -65,8 +70,8 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         cast = u"::field" if is_current else u""
         period = (self.first, self.last + 1, u"") if is_current else (self.first // 1000, self.last // 1000 + 1, u"u")
         where = u"".join(
-            u" AND {0}{1}{2}/{3}/".format(quote(tag), u"::tag" if is_current else u"", u"=~" if side else u"!~", pattern)
-            for tag, pattern, side in self.where
+            u" AND {0}{1}=~/{2}/".format(quote(tag), u"::tag" if is_current else u"", pattern([one[1:] for one in tests]))
+            for tag, tests in itertools.groupby(sorted(self.where), operator.itemgetter(0))
         )
         return u";".join(
             u"SELECT {0} FROM {1} WHERE {2}{3} GROUP BY *".format(
@@ -87,10 +92,10 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         if len(self.fields) > 1:
             return [(self._replace(fields=part), _having(sample, "measurement", part)) for part in _halves(self.fields)]
         measurement, fields = self.fields[0]
-        tag, pattern = _divider(sample)
-        if pattern:
-            parts = [(side, [key for key in sample if _matches(key.tags, tag, pattern) == side]) for side in (True, False)]
-            return [(self._replace(where=self.where + ((tag, pattern, side),)), own) for side, own in parts]
+        test = _divider(sample)
+        if test[2]:
+            parts = [(is_in, [key for key in sample if _has(key.tags, *test) == is_in]) for is_in in (True, False)]
+            return [(self._replace(where=self.where + (test + (is_in,),)), own) for is_in, own in parts]
         halves = _halves(fields) if len(fields) > 1 else []
         return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in halves]
 
@@ -101,9 +106,27 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         return [self._replace(last=moment - 1), self._replace(first=moment)] if self.first < moment <= self.last else []
 
 
-def _matches(tags, tag, pattern):
-    # type: (Any, str, str) -> bool
-    return bool(re.match(pattern, dict(tags).get(tag, u"")))
+def _has(tags, tag, at, characters):
+    # type: (Any, str, int, str) -> bool
+    value = dict(tags).get(tag, u"")
+    return len(value) > at and value[at] in characters
+
+
+def pattern(tests):
+    # type: (List[Tuple[int, str, bool]]) -> str
+    """Return one regular expression for all tests of a tag. The server's work grows with the values that each expression matches."""
+    positions = sorted({at for at, _characters, _is_in in tests})
+    rest, may_end = u"", True
+    for before, at in reversed(list(zip([-1] + positions, positions))):
+        required = [set(characters) for place, characters, is_in in tests if place == at and is_in]
+        excluded = set(u"".join(characters for place, characters, is_in in tests if place == at and not is_in))
+        listed = set.intersection(*required) - excluded if required else excluded
+        escaped = u"".join(one if one.isalnum() or one > u"\x7f" else u"\\x{0:02x}".format(ord(one)) for one in sorted(listed))
+        rest = u".{{{0}}}[{1}{2}]{3}".format(at - before - 1, u"" if required else u"^", escaped, rest)
+        may_end = may_end and not required
+        if may_end:
+            rest = u"(?:.{{0,{0}}}$|{1})".format(at - before - 1, rest)
+    return u"(?s)^" + rest
 
 
 def _halves(items):
@@ -118,40 +141,36 @@ def _having(sample, attribute, pairs):
 
 
 def _divider(sample):
-    # type: (List[Key]) -> Tuple[str, str]
-    """Return a tag and a short pattern that about half of the series match: some of the characters at one position of its value."""
-    series = {key.tags for key in sample}
+    # type: (List[Key]) -> Tuple[str, int, str]
+    """Return a tag, a position in its value, and the characters that about half of the series have there; none if they are all alike."""
+    distinct = list(collections.OrderedDict.fromkeys(key.tags for key in sample))
+    series = distinct[:: 1 + len(distinct) // DIVIDED]
     columns = collections.defaultdict(collections.Counter)  # type: Dict[Tuple[str, int], Any]
     for (tag, value), count in collections.Counter(pair for tags in series for pair in tags).items():
         for at, character in enumerate(value):
             columns[tag, at][character] += count
-    best = 0, u"", u""
-    for (tag, at), column in sorted(columns.items()):
+    best = 0, u"", 0, u""
+    for (tag, at), counts in sorted(columns.items()):
         chosen, total = u"", 0
-        for character, count in column.most_common():
+        for character, count in counts.most_common():
             if abs(2 * (total + count) - len(series)) < abs(2 * total - len(series)):
                 chosen, total = chosen + character, total + count
-        if total and at <= 1000:  # the most repetitions that Go accepts
-            characters = re.sub(u"[^0-9A-Za-z\x80-\uffff]", _escape, chosen)
-            best = max(best, (min(total, len(series) - total), tag, u"(?s)^.{{{0}}}[{1}]".format(at, characters)))
-    return best[1], best[2]
-
-
-def _escape(match):
-    # type: (Any) -> str
-    return u"\\x{0:02x}".format(ord(match.group())) if ord(match.group()) < 128 else match.group()
+        if 0 < total < len(series) and at < 1000:  # the most repetitions that Go accepts
+            best = max(best, (min(total, len(series) - total), tag, at, chosen))
+    return best[1:]
 
 
 def sample_of(shard):
-    # type: (Any) -> Tuple[List[Key], int]
-    """Return evenly spaced keys of a shard's files, and how many keys each of them stands for."""
-    stored, weight = [], 1  # type: List[bytes], int
-    for number, (key, _parts) in enumerate(shard.columns()):
+    # type: (Any) -> Sample
+    stored, weight = [], 1  # type: List[Tuple[bytes, Any]], int
+    for number, item in enumerate(shard.columns()):
         if number % weight == 0:
-            stored.append(key)
+            stored.append(item)
         if len(stored) == SAMPLE_SIZE:
             stored, weight = stored[::2], 2 * weight
-    return [_parse(key) for key in stored], weight
+    blocks = [found for found in (column.blocks(parts) for _key, parts in stored[:: 1 + len(stored) // DECODED]) if found]
+    points = sum(found[0].count() for found in blocks) // max(1, len(blocks))
+    return Sample([_parse(key) for key, _parts in stored], weight, points, max([0] + [found[-1].last for found in blocks]))
 
 
 def _parse(key):
