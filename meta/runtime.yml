@@ -55,6 +55,7 @@ action_groups:
     - influxdb_info
     - influxdb_join
     - influxdb_join_info
+    - influxdb_join_rollback
     - influxdb_legacy_fingerprint
     - influxdb_legacy_info
     - influxdb_metadata

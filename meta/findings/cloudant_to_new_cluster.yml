@@ -81,6 +81,10 @@ replications-own:
   severity: info
   meaning: Your own replications stay in the old cluster.
   action: Move them after the switch.
+replications-twice:
+  severity: warning
+  meaning: Both clusters have a replication document of the same name, and run it.
+  action: Delete it in one cluster.
 replicator-none:
   severity: error
   meaning: The new cluster has no `_replicator` database.

@@ -1,4 +1,12 @@
 ---
+access-privileges:
+  severity: blocker
+  meaning: "Rollback of a join: users get back privileges that were revoked in the cluster."
+  action: "Accept the finding, and revoke them on the server."
+admin-missing:
+  severity: error
+  meaning: "Rollback of a join: the server will require a login, and has no administrator."
+  action: "Set `influxdb_admin_user` and `influxdb_admin_password`; the rollback creates that user."
 auth-differs:
   severity: blocker
   meaning: "Join: `[http] auth-enabled` differs from the cluster's. Without it, the new node would serve all of the cluster's data to anyone."
@@ -15,6 +23,10 @@ cluster-mixed:
   severity: error
   meaning: "The cluster members run different versions."
   action: Finish the cluster's upgrade.
+cluster-stricter:
+  severity: warning
+  meaning: "The cluster requires credentials or TLS where the server does not."
+  action: "Adapt the clients before they switch."
 database-dropped:
   severity: warning
   meaning: "An earlier run copied a database that is now dropped or not selected."
@@ -75,6 +87,14 @@ peer-unchecked:
   severity: blocker
   meaning: "Join: Ansible cannot reach a cluster node to check name resolution and disk space."
   action: Make it reachable, or check both yourself.
+service-unchecked:
+  severity: blocker
+  meaning: "The server or a data node does not report its access rules and jobs, so they cannot be compared."
+  action: "Make it reachable, or compare them by hand and accept the finding."
+settings-left:
+  severity: warning
+  meaning: "Rollback of a join: settings made since then belong to the cluster, and are not carried back."
+  action: "Check that the server does not need them."
 single-replica:
   severity: blocker
   meaning: "Join: with a replication factor of 1, a rollback is refused until the node's shards are copied."
@@ -83,6 +103,10 @@ subscriptions:
   severity: warning
   meaning: "Subscriptions are not copied."
   action: Create them in the cluster after the migration.
+users-since-join:
+  severity: warning
+  meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server."
+  action: "Create them on the server."
 values-different:
   severity: blocker
   meaning: "The comparison found other values in the cluster."
@@ -97,5 +121,5 @@ values-unsent:
   action: Review the file that the message names, then accept it.
 writes-since-join:
   severity: warning
-  meaning: "After the rollback of a join, later writes are in the cluster only."
+  meaning: "After the rollback of a join, later writes and changes to users are in the cluster only."
   action: Export them if the OSS server needs them.

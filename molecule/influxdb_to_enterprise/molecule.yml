@@ -9,5 +9,6 @@ provisioner:
     group_vars:
       all:
         influxdb_to_enterprise_passwords: {admin: of-the-admin, reader: of-the-reader, writer: of-the-writer, we ird: odd}
+        fleet_accept: [access-anonymous, access-network]  # the simulator has no authentication
         influxdb_to_enterprise_watch: 2
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"

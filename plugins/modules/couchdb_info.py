@@ -125,6 +125,11 @@ settings:
     not exposed.
   returned: success
   type: dict
+service:
+  description: What the server allows without credentials (C(anonymous)), whether the connection uses C(tls), and its C(administrators)
+    unless the configuration is not exposed. C(user) is O(username).
+  returned: success
+  type: dict
 details:
   description: For each database in O(details), its C(mark) as in M(dbfleet.upgrade.couchdb_compare), C(written), C(empty), C(bytes)
     including views, and whether it relies on C(cloudant_security).

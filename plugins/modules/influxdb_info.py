@@ -26,8 +26,13 @@ options:
     description: The information to return. The version is always included. Everything else needs an administrator.
     type: list
     elements: str
-    choices: [version, metadata, shards, measurements]
+    choices: [version, metadata, shards, measurements, service]
     default: [version, metadata]
+  databases:
+    description: RV(metadata.databases) of any server. RV(service) reports whether this server would run their continuous queries.
+    type: list
+    elements: dict
+    default: []
 """
 
 EXAMPLES = r"""
@@ -155,6 +160,11 @@ shards:
     owners:
       description: Nodes that hold it; empty in single servers from 0.12.
       type: str
+service:
+  description: What the server allows without credentials (C(anonymous)), whether the connection uses C(tls), its C(administrators), and
+    the state of its inputs and of the continuous queries in O(databases) (C(jobs)).
+  returned: when O(gather) has V(service)
+  type: dict
 reason:
   description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
@@ -166,6 +176,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.service import observe
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -175,15 +186,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 GATHER = {
     "type": "list",
     "elements": "str",
-    "choices": ["version", "metadata", "shards", "measurements"],
+    "choices": ["version", "metadata", "shards", "measurements", "service"],
     "default": ["version", "metadata"],
 }
-SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER)}
+SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, databases={"type": "list", "elements": "dict", "default": []})}
 
 
 def answer(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return dict(read_info(connect(params), params["gather"], bool(params["username"])), changed=False)
+    client = connect(params)
+    info = dict(read_info(client, params["gather"], bool(params["username"])), changed=False)
+    return dict(info, service=observe(client, params["databases"])) if "service" in params["gather"] else info
 
 
 def main():

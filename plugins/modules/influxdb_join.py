@@ -25,12 +25,14 @@ options:
   state:
     description:
       - V(data_node) stops the server, renames its directories to C(PATH.dbfleet-oss), replaces the package and starts the data node.
+      - V(prepared) records O(rollback), and changes nothing else.
       - V(stopped) stops the data node, so that it can be removed from the cluster.
         It must precede V(standalone) once the package is replaced.
       - V(standalone) restores and starts the OSS server. The data node's directories are renamed to C(PATH.dbfleet-newer-N).
+        Unit and environment files keep their edits. The configuration is the prepared one, or else that from before the join.
       - V(verified) records that the join or the rollback is complete.
     type: str
-    choices: [data_node, stopped, standalone, verified]
+    choices: [data_node, prepared, stopped, standalone, verified]
     required: true
   state_dir:
     description: The state directory.
@@ -135,6 +137,33 @@ options:
         description: Data for a later run, returned by M(dbfleet.upgrade.influxdb_join_info).
         type: dict
         default: {}
+  rollback:
+    description: For V(prepared). M(dbfleet.upgrade.influxdb_join_rollback) derives it from the data node's configuration.
+    type: dict
+    suboptions:
+      config:
+        description: The text of the server's configuration, if it differs from the saved one.
+        type: str
+      ready:
+        description: Replaces O(plan.ready).
+        type: dict
+        required: true
+        suboptions: *ready
+      rollback_ready:
+        description: Replaces O(plan.rollback_ready).
+        type: dict
+        required: true
+        suboptions: *ready
+      context:
+        description: Updates O(plan.context).
+        type: dict
+        default: {}
+  username:
+    description: For V(standalone), the administrator to create if the server requires a login and has none.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
 """
 
 EXAMPLES = r"""
@@ -153,6 +182,10 @@ seconds:
   description: Time since the service was stopped for the join, or for the rollback of a complete join.
   returned: success
   type: float
+config:
+  description: The file that becomes the server's configuration.
+  returned: with O(state=prepared)
+  type: str
 """
 
 import os
@@ -185,16 +218,25 @@ PLAN = dict(
     rollback_ready={"type": "dict", "required": True, "options": READY},
     context={"type": "dict", "default": {}},
 )
+ROLLBACK = dict({key: PLAN[key] for key in ("ready", "rollback_ready", "context")}, config={"type": "str", "no_log": True})
 OPTIONS = {
-    "state": {"type": "str", "required": True, "choices": ["data_node", "stopped", "standalone", "verified"]},
+    "state": {"type": "str", "required": True, "choices": ["data_node", "prepared", "stopped", "standalone", "verified"]},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "plan": {"type": "dict", "options": PLAN},
+    "rollback": {"type": "dict", "options": ROLLBACK},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
 }
 
 
 def main():
     # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec=OPTIONS,
+        required_if=[("state", "prepared", ["rollback"])],
+        required_together=[("username", "password")],
+        supports_check_mode=True,
+    )
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
     os.umask(0o022)
     run(module, lambda: converge(module.params, module.check_mode))

@@ -35,7 +35,7 @@ options:
   product:
     description: V(other) observes only the listeners, and whether O(url) needs credentials.
     type: str
-    choices: [cloudant, couchdb, influxdb, other]
+    choices: [cloudant, couchdb, influxdb, influxdb_join, other]
     default: other
   service:
     description: The name of the service.
@@ -153,6 +153,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.observer import JoinObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
 
@@ -165,6 +166,7 @@ OBSERVERS = {
     "cloudant": CloudantObserver,
     "couchdb": CouchdbObserver,
     "influxdb": InfluxdbObserver,
+    "influxdb_join": JoinObserver,
     "other": Observer,
 }
 TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}, "defaults": {"type": "str"}}
@@ -193,6 +195,7 @@ REQUIRED = [
     ("product", "cloudant", ["url", "config"]),
     ("product", "couchdb", ["url", "config"]),
     ("product", "influxdb", ["url", "config"]),
+    ("product", "influxdb_join", ["url", "config"]),
 ]
 
 

@@ -65,6 +65,7 @@ class Host:
         )
         self.plan = dict(self.dirs, id="influxdb_to_enterprise_join-1.8.10-1.2.0", group=str(os.getgid()), package=new)
         self.plan.update(old_packages=[old], config_path=str(self.config), config_src=str(root / "new.conf"))
+        self.plan.update(context={}, ready={"timeout": 1})
         self.original = self.survey()
 
     def survey(self):
@@ -180,6 +181,7 @@ class ArchiveHost(Host):
         self.bin, self.is_enabled = root / "lib/bin", True
         self.unpack()
         self.plan.update(binary=str(self.bin / "influxd"), package=self.pack("1.8.11-c1.2.0", "influxd", "influx"))
+        self.plan.update(context={}, ready={"timeout": 1})
         self.original = self.survey()
 
     def unpack(self):
@@ -363,3 +365,21 @@ def test_needs_on_one_file_system_add_up(host):
     found = inspection.inspect({"state_dir": host.state_dir, "check": check})["checks"]
     assert [disk["needed"] for disk in found["disks"]] == [11500]
     assert (found["unresolved"], found["missing_files"], found["foreign_addresses"]) == (["a..b"], check["files"], [])
+
+
+@pytest.mark.parametrize("kind", [Host, ArchiveHost])
+def test_a_rollback_starts_from_todays_files(tmp_path, kind):
+    host = kind(tmp_path)
+    host.join()
+    host.defaults.write_text("INFLUXDB_HTTP_AUTH_ENABLED=true")
+    host.start = lambda: setattr(host, "running", OSS)
+    ready = {"timeout": 1}
+    rollback = {"config": "carried", "ready": ready, "rollback_ready": ready, "context": {}}
+    params = {"state": "prepared", "state_dir": host.state_dir, "rollback": rollback}
+    assert [conversion.converge(params, mode, host.node)["changed"] for mode in (True, False, False)] == [
+        True,
+        True,
+        False,
+    ]
+    host.roll_back()
+    assert (host.config.read_text(), host.defaults.read_text()) == ("carried", "INFLUXDB_HTTP_AUTH_ENABLED=true")

@@ -23,6 +23,7 @@ from dbfleet_lab import packages, production
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.influx import Influx
 from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.shell import LabError
 
 ROLE = "influxdb_to_enterprise"
 LICENSE = "0f8e-license-of-the-test"
@@ -168,6 +169,43 @@ def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]
     bad = packages.find(Cache.of_user(), "influxdb-data", "1.2.0", "deb")
     verified(server.move(fleet_package={"file": str(bad.parent / "bad" / bad.name)}), "rolled_back")
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
+
+
+SINCE = """\
+sed -i 's/^\\[http\\]/&\\nauth-enabled = true\\nmax-row-limit = 77\\nping-auth-enabled = true/' /etc/influxdb/influxdb.conf
+echo INFLUXDB_DATA_MAX_VALUES_PER_TAG=55 >> /etc/default/influxdb; systemctl restart influxdb"""
+
+
+def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., Any]) -> None:
+    """The server had no authentication and no administrator."""
+    server = simulated(fleet, "debian12")
+    prepare(server)
+    add_names(server)
+    server.accepted = ()
+    Influx(server.address("old1")).query("DROP USER admin")
+    joined = server.move(fleet_accept=["access-network"])
+    verified(joined)
+    assert "listeners" in joined.nodes["old1"]["service"]["compared"]
+    server.sh("old1", SINCE)
+    host = Influx(server.address("old1"))
+    host.wait()
+    refused = server.move(playbook="rollback").wait()
+    assert all(text in refused.text for text in ("has no administrator", "settings: [http] ping-auth-enabled")), (
+        refused.text
+    )
+    server.variables.update(influxdb_admin_user=ADMIN[0], influxdb_admin_password=ADMIN[1])
+    verified(server.move("-vvv", playbook="rollback", fleet_accept=["config-rollback", "access-anonymous"]))
+    host.close()
+    with pytest.raises(LabError, match="authentication"):
+        host.query("SHOW DATABASES")
+    tables = {one["name"]: one for one in Influx(host.address, ADMIN).query("SHOW DIAGNOSTICS")}
+    found = {
+        key: value
+        for name in ("config-httpd", "config-data")
+        for key, value in zip(tables[name]["columns"], tables[name]["values"][0], strict=True)
+    }
+    assert (found["max-row-limit"], found["max-values-per-tag"]) == (77, 55)
+    assert LICENSE not in server.sh("old1", FILES) and "127.0.0.1:8088" in str(tables["config"])
 
 
 def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any]) -> None:

@@ -31,11 +31,14 @@ class Server(Fleet):
 
     playbook: ClassVar[str] = "influxdb"
     cluster: Fleet | None = None
+    accepted: tuple[str, ...] = ("access-anonymous", "access-network")
 
     def move(self, *options: str, playbook: str = "influxdb_to_enterprise", **extra: Any) -> Run:
         """Start a run."""
         assert self.cluster
         settings = {**PASSWORDS, "influxdb_to_enterprise_watch": 2, **extra}
+        # The simulator has no authentication, and a join opens the cluster's port.
+        settings["fleet_accept"] = [*self.accepted, *extra.get("fleet_accept", ())]
         return self.start("-i", str(self.cluster.inventory), *options, playbook=playbook, **settings)
 
     def state(self) -> str:

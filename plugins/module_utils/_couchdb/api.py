@@ -97,6 +97,11 @@ class Api(object):
                 raise
             return None
 
+    def anonymous_status(self, path):
+        # type: (str) -> int
+        """Return the status of a GET without credentials."""
+        return int(self._ask("GET", self.url + path, anonymous=True).code)
+
     def stream(self, path):
         # type: (str) -> Any
         """Return the uncompressed body as a file object."""

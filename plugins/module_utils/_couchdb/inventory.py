@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair, settings, users, validation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import access, pair, settings, users, validation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, NODE_PROXY, release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
@@ -72,6 +72,7 @@ def read(params, connect):
         "exempted": [name for name in params.get("migrated", ()) if validation.restore(client, name, purge=False, check_mode=True)],
         "max_document_size": int(size if size.isdigit() else defaults["couchdb/max_document_size"]),
         "settings": configured,
+        "service": dict(access.observe(client, configured), user=params.get("username")),
         "hash_formats": users.hash_formats(client, authentication) if authentication in selected else [],
     }
 

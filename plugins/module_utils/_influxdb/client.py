@@ -18,7 +18,7 @@ import traceback
 from ansible.module_utils.basic import missing_required_lib
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 
@@ -44,6 +44,9 @@ ARGUMENTS = connection.arguments(8086)
 
 LIMIT_ERROR = re.compile(r"max.select.(series|point)|query.timeout|query interrupted")
 """How the versions report that a query exceeded a limit of the [coordinator] section."""
+
+NOT_A_STATEMENT = u"dbfleet_end"
+"""Nothing in a request that ends with it is executed."""
 
 READ_SIZE = 65536
 """Read size for responses, in bytes."""
@@ -151,6 +154,27 @@ class Client(object):
                 raise
             return True
         return False
+
+    def anonymous_status(self, path):
+        # type: (str) -> int
+        """Return the status of a GET without credentials."""
+        with _library_errors(self.url):
+            try:
+                return int(self._anonymous.request(path).status_code)
+            except InfluxDBClientError as error:
+                return int(error.code)
+
+    def parse_error(self, text):
+        # type: (str) -> str
+        """Return why the server cannot parse a statement, or ""."""
+        try:
+            self.execute(u"{0}; {1}".format(text, NOT_A_STATEMENT), "a statement")
+        except FleetError as error:
+            _before, is_syntax, reason = problem_of(error).partition("error parsing query: ")
+            if not is_syntax:
+                raise
+            return "" if NOT_A_STATEMENT in reason else reason
+        return ""
 
     def writes(self, seconds):
         # type: (int) -> Dict[str, int]

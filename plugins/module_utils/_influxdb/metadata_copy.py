@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
     Step = Tuple[str, str]
@@ -51,7 +51,7 @@ def copy_metadata(params, client, check_mode):
                 is_supported = version_tuple(client.ping()["version"]) >= WRITE_LIMITS_SINCE
                 plan.write_limit(database["name"], policy, key, is_supported, params["write_limits"])
             if params["continuous_queries"]:
-                plan.continuous_queries(database)
+                plan.continuous_queries(database, client.parse_error)
     databases = {database["name"] for database in wanted["databases"]}
     for user in wanted["users"]:
         plan.user(user, databases)
@@ -164,13 +164,17 @@ class Plan(object):
         elif is_due and not current:
             self.steps.append((what, u"ALTER RETENTION POLICY {0} ON {1} {2}".format(quote(wanted["name"]), quote(database), clause)))
 
-    def continuous_queries(self, wanted):
-        # type: (Found) -> None
+    def continuous_queries(self, wanted, parse_error):
+        # type: (Found, Callable[[str], str]) -> None
+        """A query is stored without optional quotes, so a keyword of another version can make it invalid."""
         existing = self._databases.get(wanted["name"], {"continuous_queries": []})["continuous_queries"]
         known = {query["name"]: query["query"] for query in existing}
         for query in wanted["continuous_queries"]:
             what = u"continuous query {0} of database {1}".format(query["name"], wanted["name"])
-            if query["name"] not in known:
+            error = query["name"] not in known and parse_error(query["query"])
+            if error:
+                self.different.append(u"{0} is not copied: {1}".format(what, to_text(error)))
+            elif query["name"] not in known:
                 self.steps.append((what, query["query"]))
             elif query["query"] != known[query["name"]]:
                 self.different.append(u"{0} has a different query".format(what))

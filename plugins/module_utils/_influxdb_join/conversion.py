@@ -14,10 +14,15 @@ __metaclass__ = type
 import grp
 import os
 
+from ansible.module_utils.common.text.converters import to_bytes
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser, stored_metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
     archive_install,
     directories,
@@ -36,7 +41,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NODE_CONFIG = "data_node.conf"
+SERVER_CONFIG = "server.conf"
 TRANSFER_WAIT = 3600
 
 
@@ -56,7 +61,13 @@ def converge(params, check_mode, make_node=node_from):
         old = known["old_packages"][0]
         binary = known["binary"] if archive_install.is_archive(old) else None
         node = make_node(dict(known, package=old, rollback_package=None, binary=binary, state_dir=params["state_dir"]), store.log)
-        return Conversion(params["state_dir"], known, node).reach(params["state"], check_mode)
+        conversion = Conversion(params["state_dir"], known, node)
+        if params["state"] == "prepared":
+            return conversion.prepare(params["rollback"], check_mode)
+        result = conversion.reach(params["state"], check_mode)
+        if params["state"] == "standalone" and params.get("username") and not check_mode:
+            result["changed"] |= _create_first_administrator(known, params)
+        return result
     except EnvironmentError as error:
         raise FleetError("The conversion failed: {0}".format(error), remedy="fix the cause and run again", reason="io")
     finally:
@@ -83,6 +94,24 @@ def _validated(plan, state_dir):
     return dict(plan, phase=None, directories=found, gid=gid, checksums={}, began=None)
 
 
+def _create_first_administrator(known, params):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    """If authentication was enabled after the join, the server has no administrator, and would let anyone create one."""
+    stored = parser.load(os.path.join(known["directories"]["meta_dir"]["path"], "meta.db"))
+    if any(user["admin"] for user in stored_metadata.to_api_metadata(stored)["users"]):
+        return False
+    ready = known["rollback_ready"]
+    api = Api(dict(ready, url=ready["url"].rpartition("/")[0], username=None, password=None))
+    try:
+        api.query(u"SHOW USERS")
+    except FleetError as error:
+        if error.facts.get("reason") != "credentials":
+            raise
+        api.query(u"CREATE USER {0} WITH PASSWORD {1} WITH ALL PRIVILEGES".format(quote(params["username"]), literal(params["password"])))
+        return True
+    return False
+
+
 class Conversion(object):
     """Each step can be repeated from its start. known: the record; node: the service, the OSS package manager and probes."""
 
@@ -104,6 +133,25 @@ class Conversion(object):
                 step()
         began = self._known["began"]
         return {"changed": bool(steps), "phase": self._known["phase"], "seconds": began and round(self._node.now() - began, 3)}
+
+    def prepare(self, rollback, check_mode):
+        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+        """Record the configuration that the server gets instead of its saved one, and how to reach both products."""
+        known, path = self._known, os.path.join(self._backup, SERVER_CONFIG)
+        if known["phase"] not in record.INSTALLED:
+            raise FleetError("The state prepared cannot follow the phase {0}".format(known["phase"]), reason="phase")
+        text = rollback["config"] and to_bytes(rollback["config"])
+        changes = {"ready": rollback["ready"], "rollback_ready": rollback["rollback_ready"]}
+        changes.update(context=dict(known["context"], **rollback["context"]), carried=bool(text))
+        changed = any(known.get(key) != value for key, value in changes.items()) or bool(text and read_bytes(path) != text)
+        if changed and not check_mode:
+            if text:
+                with open(path, "wb") as stream:
+                    stream.write(text)
+                # It can hold secrets that the saved file did not.
+                files.replace_file(path, path, os.geteuid(), known["gid"], 0o640)
+            self._record(**changes)
+        return {"changed": changed, "phase": known["phase"], "seconds": None, "config": path if text else record.saved_config(known)}
 
     def _steps(self, state):
         # type: (str) -> List[Callable[[], None]]
@@ -150,7 +198,7 @@ class Conversion(object):
         adopted = self._describe_installation() if self._to_archive else {"files": [], "directories": []}
         files.remove_entry(self._backup)
         make_dir(self._backup)
-        files.copy_entry(known["config_src"], os.path.join(self._backup, NODE_CONFIG))
+        files.copy_entry(known["config_src"], os.path.join(self._backup, record.NODE_CONFIG))
         self._conffiles.save(self._old_names)
         parents = {os.path.dirname(one["path"]) for one in known["directories"].values()} | {"/var/log/influxdb"}
         parents.update(adopted["directories"])
@@ -206,13 +254,13 @@ class Conversion(object):
         if known.get("adds_guard"):
             self._guard.install()
         service_files.make_parent(known["config_path"])
-        files.replace_file(os.path.join(self._backup, NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
+        files.replace_file(os.path.join(self._backup, record.NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
 
     def _leave(self):
         # type: () -> None
         known = self._known
-        if os.path.isfile(known["config_path"]):  # it may have been edited since the join
-            files.mirror_entry(os.path.realpath(known["config_path"]), os.path.join(self._backup, NODE_CONFIG))
+        if os.path.isfile(known["config_path"]):
+            files.mirror_entry(os.path.realpath(known["config_path"]), os.path.join(self._backup, "last_" + record.NODE_CONFIG))
         began = self._node.now() if known["phase"] == record.JOINED else known["began"]
         self._record(phase=record.LEAVING, previous=known["phase"], began=began)
 
@@ -223,18 +271,34 @@ class Conversion(object):
     def _restore(self):
         # type: () -> None
         known = self._known
+        if known["phase"] == record.LEAVING:
+            known["restored"] = self._todays_files()
         self._record(phase=record.RESTORING)
         self._stop()
         self._remove([known["package"]])
-        if known.get("adds_guard"):
-            self._guard.remove()
         for directory in known["directories"].values():
             directories.restore(directory)
         self._record(checksums={})  # from here on, the server may start and change its files
         self._conffiles.begin(self._old_names)
-        self._install(known["old_packages"], lambda: service_files.restore(known["files"]))
+        self._install(known["old_packages"], self._configure_server)
         self._conffiles.finish(self._old_names, True)
         self._record(phase=record.RESTORED)
+
+    def _todays_files(self):
+        # type: () -> List[Dict[str, Any]]
+        known = self._known
+        skipped = [known["config_path"], known["config_file"]]
+        package = "" if self._to_archive else known["package"]["name"]
+        found = service_files.current(self._node, package, known["files"], skipped, os.path.join(self._backup, "current"))
+        carried = {"copy": os.path.join(self._backup, SERVER_CONFIG)} if known.get("carried") else {}
+        files.sync_tree(self._backup)
+        return [dict(one, **carried) if one["path"] == known["config_file"] else one for one in found]
+
+    def _configure_server(self):
+        # type: () -> None
+        service_files.restore(self._known.get("restored") or self._known["files"])
+        if self._known.get("adds_guard"):
+            self._guard.remove()
 
     def _finish(self):
         # type: () -> None

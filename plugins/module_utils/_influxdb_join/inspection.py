@@ -35,17 +35,21 @@ def inspect(params):
     try:
         known = record.load(params["state_dir"])
         checks = params["check"] and _check(params["check"], params["state_dir"])
-        return {"changed": False, "join": known and _progress(known), "checks": checks or {}}
+        return {"changed": False, "join": known and _progress(known, params["state_dir"]), "checks": checks or {}}
     except EnvironmentError as error:
         raise FleetError("The server's directories cannot be read: {0}".format(error), remedy="check the paths and run as root")
 
 
-def _progress(known):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+def _progress(known, state_dir):
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
     source = {part: directories.location(one) for part, one in known["directories"].items()}
     damaged = record.damaged(known)
     stored = {"databases": [], "users": []} if damaged else parser.load(os.path.join(source["meta_dir"], "meta.db"))
     found = {key: known[key] for key in ("id", "phase", "context")}
+    if known["phase"] in record.INSTALLED and not damaged and os.path.isfile(known["config_path"]):
+        joined = os.path.join(record.backup_dir(state_dir, known), record.NODE_CONFIG)
+        found["configs"] = {"saved": record.saved_config(known), "joined": joined, "current": known["config_path"]}
+        found.update(package=known["old_packages"][0]["path"], timeout=known["ready"]["timeout"])
     return dict(found, source=source, damaged=damaged, metadata=stored_metadata.to_api_metadata(stored))
 
 

@@ -23,6 +23,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 NAME = "join.json"
 REPLACING, STARTED, JOINED = "replacing", "started", "joined"
 LEAVING, RESTORING, RESTORED, ROLLED_BACK = "leaving", "restoring", "restored", "rolled_back"
+INSTALLED = (STARTED, JOINED, LEAVING)
+"""The phases in which the host has the data node's package and files."""
+NODE_CONFIG = "data_node.conf"
+"""In the backup directory, the configuration that the join installed."""
 
 
 def load(state_dir):
@@ -46,6 +50,12 @@ def save(state_dir, record):
 def backup_dir(state_dir, record):
     # type: (str, Dict[str, Any]) -> str
     return os.path.join(state_dir, "backup", record["id"])
+
+
+def saved_config(record):
+    # type: (Dict[str, Any]) -> str
+    """Return the copy of the server's configuration from before the join."""
+    return str(next(one["copy"] for one in record["files"] if one["path"] == record["config_file"]))
 
 
 def damaged(record):

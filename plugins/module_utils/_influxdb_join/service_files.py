@@ -12,6 +12,7 @@ import glob
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import has_digest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
 
 try:
@@ -24,13 +25,37 @@ def save(node, package, others, backup):
     # type: (Any, str, List[str], str) -> List[Dict[str, Any]]
     """Copy the files, and the targets of those that are links, into the backup directory. Return their entries."""
     named = node.service.files() + [one.location for one in node.packages.conffiles().listed(package)] + others
+    return [dict(entry, edited=not node.packages.brought(package, entry["path"])) for entry in _copies(named, backup)]
+
+
+def _copies(named, directory):
+    # type: (List[str], str) -> List[Dict[str, Any]]
     paths = {path for one in named for path in (one, os.path.realpath(one)) if os.path.isfile(path) and not path.startswith("/run/")}
     entries = []
     for number, path in enumerate(sorted(paths)):
-        copy = os.path.join(backup, "{0}-{1}".format(number, os.path.basename(path)))
+        copy = os.path.join(directory, "{0}-{1}".format(number, os.path.basename(path)))
         files.copy_entry(path, copy)
-        entries.append({"path": path, "copy": copy, "edited": not node.packages.brought(package, path), "leftovers": _leftovers(path)})
+        entries.append({"path": path, "copy": copy, "leftovers": _leftovers(path)})
     return entries
+
+
+def current(node, package, saved, skipped, directory):
+    # type: (Any, str, List[Dict[str, Any]], List[str], str) -> List[Dict[str, Any]]
+    """Return the entries to restore: today's version of each file that the package did not bring, and otherwise the saved one.
+
+    A saved file that the operator had edited survived the join. If it is missing now, it was deleted, and is not restored.
+    package is "" for an archive.
+    """
+    files.remove_entry(directory)
+    os.mkdir(directory, 0o700)
+    known = {one["path"]: one for one in saved if one["path"] in skipped or os.path.lexists(one["path"]) or not one["edited"]}
+    listed = node.packages.conffiles().listed(package) if package else []
+    shipped = [one.location for one in listed if has_digest(one.location, one.digest)]
+    for entry in _copies(node.service.files() + list(known), directory):
+        path = entry["path"]
+        if path not in skipped + shipped and not (package and node.packages.brought(package, path)):
+            known[path] = dict(known.get(path, entry), copy=entry["copy"])
+    return [known[path] for path in sorted(known)]
 
 
 def runlevel_links(service):

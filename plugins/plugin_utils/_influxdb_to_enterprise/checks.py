@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.migration import (
     Migration,
     databases,
@@ -23,12 +24,17 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
 
 
 def against_the_move(
-    move: Migration, cluster: Facts, dry_run: Facts, users: Facts | None = None, down: Sequence[str] = ()
+    move: Migration,
+    cluster: Facts,
+    dry_run: Facts,
+    users: Facts | None = None,
+    down: Sequence[str] = (),
+    observed: Facts | None = None,
 ) -> list[Finding]:
     """Return the preflight findings that both methods share.
 
     cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
-    check mode, each failed or not. down lists the members that may be down.
+    check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
@@ -47,6 +53,7 @@ def against_the_move(
         *found,
         *_database_findings(move, dry_run),
         *_user_findings(dry_run, users or {}),
+        *(service.cluster_findings(move, dry_run["databases"], observed) if observed else []),
         *_warnings(move, dry_run),
     ]
 

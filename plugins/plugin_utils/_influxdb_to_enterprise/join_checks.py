@@ -154,7 +154,7 @@ def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
     if last:
         message = f"The node has the only replica of these shards: {name_list(last)}"
         return [finding("last-copy", "error", message, "copy them to another data node with influxdb_cluster_shard")]
-    message = "The server returns to its data from before the join. Later writes stay in the cluster only"
+    message = "Data, users, passwords and continuous queries return to before the join. Later changes stay in the cluster only"
     return [finding("writes-since-join", "warning", message, "export them from the cluster if the server needs them")]
 
 

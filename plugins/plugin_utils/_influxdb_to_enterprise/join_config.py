@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
@@ -68,7 +69,7 @@ def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str
 
 
 def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any]:
-    """Return the data node's effective settings and a masked diff, or {"error": message}."""
+    """Return the data node's effective settings, a masked diff and the change of its service, or {"error": message}."""
     try:
         old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
         look, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
@@ -76,7 +77,7 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any
         if any(effective[part] != node["settings"][part] for part in DIRECTORIES):
             raise FleetError("influxdb_to_enterprise_config must not change the meta, data or WAL directory")
         hostname = look.text(("", "hostname"), "")
-        diff = difflib.unified_diff(mask(old).splitlines(), mask(new).splitlines(), "OSS", "data node", lineterm="")
+        before, after = (service.exposure(text, node["environment"], node["version"]) for text in (old, new))
         return {
             "hostname": hostname,
             "address": f"{hostname}:{effective['rpc']['port']}",
@@ -85,10 +86,18 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any
             "directories": {part: effective[part] for part in DIRECTORIES}
             | {"handoff_dir": look.text(("hinted-handoff", "dir"), "")},
             "files": list(filter(None, [node["config_path"], look.text(("enterprise", "license-path"), "")])),
-            "diff": "\n".join(diff),
+            "diff": masked_diff(old, new, "OSS", "data node"),
+            **service.host_change(before, after, (node.get("server") or {}).get("metadata")),
         }
     except FleetError as error:
         return {"error": str(error)}
+
+
+def masked_diff(old: str, new: str, old_name: str, new_name: str) -> str:
+    """Return a unified diff without secrets."""
+    return "\n".join(
+        difflib.unified_diff(mask(old).splitlines(), mask(new).splitlines(), old_name, new_name, lineterm="")
+    )
 
 
 def _validate(look: Lookup, version: str) -> None:

@@ -39,6 +39,7 @@ def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence
         "target_version": context["target"],
         "package_manager": context["manager"],
         "moved": join["phase"] == JOINED,
+        "stages_rollback": join["phase"] == JOINED,
     }
 
 
@@ -63,8 +64,8 @@ def join_plan(
         "config_path": node["config_path"],
         "package": new,
         "old_packages": old,
-        "ready": _probe(config["http"], "", timeout),  # the cluster may be upgraded before a rollback
-        "rollback_ready": _probe(node["settings"]["http"], node["version"], timeout),
+        "ready": probe(config["http"], "", timeout),  # the cluster may be upgraded before a rollback
+        "rollback_ready": probe(node["settings"]["http"], node["version"], timeout),
         "context": {
             "source": node["version"],
             "target": move["release"],
@@ -76,7 +77,8 @@ def join_plan(
     }
 
 
-def _probe(http: Facts, version: str, timeout: int) -> dict[str, Any]:
+def probe(http: Facts, version: str, timeout: int) -> dict[str, Any]:
+    """Return how influxdb_join checks that a server with these settings is up."""
     url = f"{'https' if http['https'] else 'http'}://{http['address']}/ping"
     return {"url": url, "version": version, "timeout": timeout} | (
         {"certificate": http["certificate"]} if http["https"] else {}

@@ -115,6 +115,12 @@ argument_specs:
       - V(join) creates the continuous queries and records the result.
     author: dbfleet contributors
     options: *options
+  stage_rollback:
+    short_description: Test that the OSS server starts with the settings made since the join
+    description:
+      - For V(join) only. Changes only the state directory.
+    author: dbfleet contributors
+    options: *options
   rollback:
     short_description: Remove the data node from the cluster and restore the OSS server
     description:

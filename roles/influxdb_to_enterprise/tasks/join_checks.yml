@@ -69,6 +69,7 @@
     fleet_config:
       diff: "{{ influxdb_to_enterprise_node.diff }}"
     fleet_findings: "{{ fleet_findings
+      + influxdb_to_enterprise_node.findings | rejectattr('id', 'in', fleet_findings | map(attribute='id') | list) | list
       + __influxdb_to_enterprise_host.checks | dbfleet.upgrade.influxdb_to_enterprise('host_findings',
         influxdb_to_enterprise_node, influxdb_to_enterprise_others, influxdb_to_enterprise_peers)
       + __influxdb_to_enterprise_installation | dbfleet.upgrade.influxdb_to_enterprise('package_findings', fleet_packages.new,

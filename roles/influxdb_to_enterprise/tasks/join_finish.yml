@@ -5,6 +5,16 @@
     influxdb_to_enterprise_with_queries: true
     influxdb_to_enterprise_with_limits: true
 
+- name: Compare the data node's service with the server's
+  ansible.builtin.import_tasks: join_service.yml
+  vars:
+    influxdb_to_enterprise_service: {state: compared, runs: data_node}
+
+- name: Require the same service
+  ansible.builtin.fail:
+    msg: "{{ fleet_service.objection }}"
+  when: fleet_service.objection | length > 0
+
 - name: Record that the join is complete
   dbfleet.upgrade.influxdb_join:
     state: verified

@@ -3,6 +3,8 @@
   dbfleet.upgrade.influxdb_join:
     state: standalone
     state_dir: "{{ fleet_state_dir }}"
+    username: "{{ influxdb_to_enterprise_server_connection.username or omit }}"
+    password: "{{ influxdb_to_enterprise_server_connection.password if influxdb_to_enterprise_server_connection.username else omit }}"
   register: __influxdb_to_enterprise_converted
 
 # Extra values are clients' writes during the comparison.
@@ -29,8 +31,13 @@
     fleet_fingerprint: "{{ __influxdb_to_enterprise_compared.comparison }}"
     fleet_swap: "{{ {'outcome': 'rolled_back', 'downtime': __influxdb_to_enterprise_converted.seconds} }}"
 
+- name: Compare the server's service with the baseline
+  ansible.builtin.import_tasks: join_service.yml
+  vars:
+    influxdb_to_enterprise_service: {state: compared, runs: server}
+
 - name: Record that the rollback is complete
   dbfleet.upgrade.influxdb_join:
     state: verified
     state_dir: "{{ fleet_state_dir }}"
-  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length == 0
+  when: fleet_fingerprint | dbfleet.upgrade.fleet('objection', fleet_accept) | length == 0 and not fleet_service.objection

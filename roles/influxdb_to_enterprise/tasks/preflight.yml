@@ -3,6 +3,8 @@
   when:
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
     - not fleet_node.moved
+  vars:
+    __influxdb_to_enterprise_is_serving: "{{ influxdb_node.server is not none and not influxdb_to_enterprise_join }}"
   block:
     - name: List the metadata that the cluster lacks
       ansible.builtin.include_tasks: metadata.yml
@@ -16,11 +18,22 @@
         influxdb_to_enterprise_dry_run: true
       when: __influxdb_to_enterprise_metadata.without_password | default([]) | length > 0
 
+    - name: Compare the server's service with the cluster's
+      ansible.builtin.include_tasks: service.yml
+      when: __influxdb_to_enterprise_is_serving
+
     - name: Record the findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('against_the_move', __influxdb_to_enterprise_cluster,
           __influxdb_to_enterprise_metadata | default({}), __influxdb_to_enterprise_users | default({}),
-          [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else []) }}"
+          [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else [],
+          __influxdb_to_enterprise_observed if __influxdb_to_enterprise_is_serving else none) }}"
+      vars:
+        __influxdb_to_enterprise_observed:
+          server: "{{ __influxdb_to_enterprise_server_service }}"
+          data_nodes: "{{ __influxdb_to_enterprise_services.results }}"
+          user: "{{ influxdb_to_enterprise_connection.username }}"
+          joins: "{{ influxdb_to_enterprise_joins }}"
 
     - name: Check whether the server can become a data node
       ansible.builtin.include_tasks: join_preflight.yml
@@ -35,8 +48,7 @@
       when: influxdb_to_enterprise_join | length > 0
 
 - name: Check whether the join can be rolled back
-  ansible.builtin.set_fact:
-    fleet_findings: "{{ influxdb_to_enterprise_join | dbfleet.upgrade.influxdb_to_enterprise('rollback_findings', __influxdb_to_enterprise_cluster) }}"
+  ansible.builtin.include_tasks: preflight_rollback.yml
   when:
     - influxdb_to_enterprise_join | length > 0
     - hostvars['localhost'].fleet_run.direction in (['rollback'] if fleet_node.moved else ['rollback', 'recover'])

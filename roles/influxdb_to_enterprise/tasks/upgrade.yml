@@ -12,6 +12,16 @@
         msg: "Clients have written to the server since preflight, so it was not stopped. What to do: stop them and run again."
       when: __influxdb_to_enterprise_server_writers | dbfleet.upgrade.influxdb_to_enterprise('writers', influxdb_to_enterprise_watched) | length > 0
 
+- name: Record the server's service
+  ansible.builtin.include_tasks: join_service.yml
+  vars:
+    influxdb_to_enterprise_service:
+      state: recorded
+      runs: server
+      config: "{{ influxdb_to_enterprise_staged_config }}"
+      announced: "{{ influxdb_to_enterprise_node.announced }}"
+  when: not influxdb_to_enterprise_join
+
 - name: Enable the rollback
   ansible.builtin.set_fact:
     fleet_swap: {outcome: failed}

@@ -53,8 +53,8 @@ influxdb_to_enterprise_endpoints: "{{ __influxdb_to_enterprise_cluster | dbfleet
   influxdb_to_enterprise_hosts, hostvars, inventory_hostname, influxdb_to_enterprise_node) }}"
 influxdb_to_enterprise_saved_move: "{{ influxdb_to_enterprise_move
   | dbfleet.upgrade.influxdb_to_enterprise('with_metadata', influxdb_to_enterprise_join.metadata, influxdb_to_enterprise_patterns) }}"
-influxdb_to_enterprise_binary: "{{ (fleet_node.binary or influxdb_program | default('/usr/bin/influxd'))
-  if fleet_packages.new.manager == 'archive' else '' }}"
+influxdb_to_enterprise_program: "{{ fleet_node.binary or influxdb_program | default('/usr/bin/influxd') }}"
+influxdb_to_enterprise_binary: "{{ influxdb_to_enterprise_program if fleet_packages.new.manager == 'archive' else '' }}"
 influxdb_to_enterprise_replaced: "{{ [fleet_packages.old
   | combine({'name': influxdb_node.package.name, 'version': influxdb_node.version, 'binary': fleet_node.binary})]
   + __influxdb_to_enterprise_installation.displaced | default([]) | rejectattr('name', 'eq', influxdb_node.package.name) | list }}"

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import SCRATCH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from dbfleet_lab.couch_binaries import NEW
+from dbfleet_lab.loopback_couchdb import password_hash
 from dbfleet_lab.shell import wait_until
 
 CONFIG = "/_node/_local/_config/"
@@ -95,6 +96,9 @@ def test_every_replicator_database_stays(old, new):
     assert run.scene["databases"] == ["shop"] and "tenant/_replicator" not in new.get("/_all_dbs")
     assert "tenant/_replicator" in run.findings["replicators-left"]
     assert "tenant/_replicator/backup" in run.findings["replications-own"]
+    new.put("/tenant%2F_replicator")
+    new.put("/tenant%2F_replicator/backup", job)
+    assert "tenant/_replicator/backup" in migration.run("plan").findings["replications-twice"]
     assert (
         migration.call("replication", database="shop", target_database="a/_replicator", may_fail=True)["reason"]
         == "system"
@@ -158,3 +162,17 @@ def test_a_document_that_the_source_cannot_read_is_named(old, new):
     wait_until("the document is unreadable", lambda: old.request("GET", "/shop/damaged")[0] == 500)
     result = Migration(old, new).call("replication", database="shop", state="completed", limit=8, may_fail=True)
     assert "because the source cannot read damaged" in result["msg"]
+
+
+def test_wider_access_is_a_blocker_until_it_is_accepted(old, new):
+    shop(old, {})
+    old.put(CONFIG + "chttpd/require_valid_user", "true")
+    new.put(CONFIG + "chttpd/admin_only_all_dbs", "false")
+    new.put(CONFIG + "couchdb/default_security", "everyone")
+    new.put(CONFIG + "admins/eve", password_hash("secret", "00"))
+    migration = Migration(old, new)
+    run = migration.run("copy", "shop")
+    assert run.status == "refused" and 'user "eve"' in run.findings["access-administrators"]
+    assert all(text in run.findings["access-anonymous"] for text in ("GET / ", "GET /_all_dbs", "created later"))
+    assert "GET /_all_dbs" in migration.run("finish", "shop", "access-anonymous,access-administrators").detail
+    assert not any(name.startswith("access-") for name in Migration(new, old).run("plan", "shop").findings)

@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.batch import OCCUPIED
@@ -131,6 +132,13 @@ def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
         "after the switch, move their documents to the new cluster",
     )
     yield from _named(
+        "replications-twice",
+        "warning",
+        [name for name in old["replications"] if name in new["replications"] and not name.startswith("dbfleet ")],
+        "Both clusters have these replications, and run them",
+        "delete them in one cluster; an earlier version of this collection copied databases named */_replicator",
+    )
+    yield from _named(
         "replicators-left",
         "warning",
         sorted(name for name in old["databases"] if is_replicator(name) and name != REPLICATOR),
@@ -217,6 +225,7 @@ def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
     ]
     ignored = [name for name in sorted(active) if old["details"].get(name, {}).get("cloudant_security")]
     return [
+        *(_wider_access(old.get("service", {}), new.get("service", {})) if active else []),
         *_named(
             "password-hashes",
             "blocker",
@@ -232,6 +241,13 @@ def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
             "add members and admins to these security objects, then add security-cloudant to fleet_accept",
         ),
     ]
+
+
+def _wider_access(old: Facts, new: Facts) -> list[Finding]:
+    """The inventory names one administrator of the new cluster. Narrower access follows from settings, which have their finding."""
+    found = rule.differences(dict(old), dict(new))
+    wider = [one for one in found if rule.finding_id(one).startswith("access-") and one.name != new["user"]]
+    return [finding(one["id"], "blocker", one["message"], one["remedy"]) for one in rule.blockers(wider)]
 
 
 def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
@@ -258,7 +274,7 @@ def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
             f"The JavaScript engine changes from {before[ENGINE]} to {after[ENGINE]}",
             "test show, list and rewrite functions; the comparison runs the others",
         )
-    # Additional administrators break no application.
+    # Additional administrators have their own finding.
     names = {*before, *(name for name in after if not name.startswith("admins/"))}.difference(NOT_LISTED)
     differing = [
         f"[{name.replace('/', '] ', 1)}: {before.get(name) or 'unset'} -> {after.get(name) or 'unset'}"

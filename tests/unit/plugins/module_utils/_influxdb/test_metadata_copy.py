@@ -29,6 +29,9 @@ class Server(object):
         self.has = {"databases": list(databases), "users": list(users)}
         self.done = []
 
+    def parse_error(self, _text):
+        return ""
+
     def execute(self, text, shown):
         assert "'" not in shown
         self.done.append(text)
