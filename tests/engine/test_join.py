@@ -383,3 +383,14 @@ def test_a_rollback_starts_from_todays_files(tmp_path, kind):
     ]
     host.roll_back()
     assert (host.config.read_text(), host.defaults.read_text()) == ("carried", "INFLUXDB_HTTP_AUTH_ENABLED=true")
+
+
+@pytest.mark.parametrize("auth", [True, False])
+def test_a_server_that_requires_a_login_gets_its_first_administrator(start_server, auth):
+    server = start_server({"http": {"auth-enabled": auth}})
+    ready = {"url": server.url + "/ping", "certificate": None, "timeout": 30.0}
+    known = {"directories": {"meta_dir": {"path": str(server.meta_dir)}}, "rollback_ready": ready}
+    login = {"username": "ad min", "password": "it's"}
+    assert [conversion._create_first_administrator(known, login) for _run in range(2)] == [auth, False]
+    server.credentials = ("ad min", "it's")
+    assert bool(server.query("SHOW USERS")[0].get("values")) == auth

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import NONE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
@@ -160,7 +161,9 @@ def _user_findings(saved: Facts, users: list[Facts] | None, username: str) -> It
         for user in saved["users"]
         if not now.get(user["name"], {}).get("admin")
         for database, right in sorted(user["grants"].items())
-        if right != NONE and now.get(user["name"], {}).get("grants", {}).get(database) not in (right, "ALL PRIVILEGES")
+        if database in databases - {INTERNAL}
+        and right != NONE
+        and now.get(user["name"], {}).get("grants", {}).get(database) not in (right, "ALL PRIVILEGES")
     ]
     if regained:
         message = f"These users get privileges that they do not have in the cluster: {name_list(regained)}"
