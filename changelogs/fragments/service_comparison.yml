@@ -1,3 +1,6 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
 major_changes:
   - >-
     Every path compares the service before and after a change, in both directions: settings, listening addresses, TLS, access without credentials,
