@@ -76,8 +76,9 @@ def logs_in(one: Cluster, name: str) -> bool:
 
 
 def as_package_script(one: Cluster, script: str) -> None:
-    """Run a script at the end of every installation."""
-    one.sh("db1", f"echo {shlex.quote(script)} > /usr/local/lib/hook")
+    """Run a script at the end of every installation. dpkg also runs the hook in a dry run, during which the server is up."""
+    hook = f"pgrep -x beam.smp && exit; {script}"
+    one.sh("db1", f"echo {shlex.quote(hook)} > /usr/local/lib/hook")
     one.sh("db1", "echo 'post-invoke=sh /usr/local/lib/hook' > /etc/dpkg/dpkg.cfg.d/hook")
 
 
@@ -137,6 +138,7 @@ def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start, mom
     one.variables.update(fleet_target_version=NEW, fleet_package=package(NEW), fleet_hosts="cloudant_db")
     for playbook, version, step in (("cloudant_db", NEW, moment), ("rollback", OLD, f"undo_{moment}")):
         if moment == "install":
+            one.sh("db1", "rm -f /var/lib/dbfleet/swap.json")  # the watcher ends at a finished swap
             frozen = frozen_swap(one, step, "db1")
             run = one.start(playbook=playbook)
             frozen.wait()
