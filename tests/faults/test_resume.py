@@ -22,9 +22,7 @@ MARKS = [
     pytest.param(task("fleet", "Plan"), id="plan"),
     pytest.param(task("influxdb", "Test that the version starts with the configuration"), id="stage"),
     pytest.param(task("influxdb", "Take the fingerprint"), id="backup"),
-    pytest.param(
-        task("influxdb", "Swap to the target version"), id="upgrade", marks=[pytest.mark.sample, pytest.mark.smoke]
-    ),
+    pytest.param(task("influxdb", "Swap to the target version"), id="upgrade", marks=pytest.mark.sample),
     pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
     pytest.param(task("fleet", "Report"), id="report"),
 ]

@@ -54,8 +54,8 @@ def by_target(upgrades: Sequence[Upgrade]) -> dict[tuple[str, str], list[Upgrade
 
 
 def sample() -> None:
-    """Run the fault sample with the same packages."""
-    common.run(common.REPOSITORY / "tests" / "faults" / "run", "-m", "sample")
+    """Run the fault sample and the histories for the vendors' packages."""
+    common.run(common.REPOSITORY / "tests" / "faults" / "run", "-m", "sample or vendor")
 
 
 def selected_upgrades() -> list[Upgrade]:

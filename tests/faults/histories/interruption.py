@@ -1,0 +1,46 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Kills a run, crashes a node, or does both at a given moment."""
+
+from __future__ import annotations
+
+import select
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from conftest import Run
+
+from dbfleet_lab.shell import PATIENCE
+from histories.host import Host
+
+
+@dataclass(frozen=True)
+class Interruption:
+    how: str
+    moment: str
+    host: Host
+
+    def run(self, start: Callable[[], Run]) -> tuple[Run, bool]:
+        """Return the ended run, and whether it reached the moment. A run may survive a crash."""
+        with self.host.watch(self.moment) as watcher:
+            run = start()
+            _wait(run, lambda: bool(select.select([watcher.stdout], [], [], 0)[0]))
+            tasks = run.text.count("\nTASK [") + int(self.moment.partition("+")[2] or 0)
+            reached = _wait(run, lambda: run.text.count("\nTASK [") >= tasks)
+            if reached and self.how != "crash":
+                run.kill()
+            if reached and self.how != "kill":
+                self.host.crash()
+        return run.wait(), reached
+
+
+def _wait(run: Run, condition: Callable[[], bool]) -> bool:
+    """Return True when the condition holds, or False when the run ends first."""
+    end = time.monotonic() + PATIENCE
+    while run.process.poll() is None:
+        if condition():
+            return True
+        assert time.monotonic() < end, f"the run hangs: {run.output}"
+        time.sleep(0.02)
+    return False

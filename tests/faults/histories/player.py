@@ -1,0 +1,195 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plays the steps of a history on a fleet, and checks each against the model."""
+
+from __future__ import annotations
+
+import random
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from conftest import Run, packages
+from test_resume import wait_for_workers
+
+from dbfleet_lab.couch_load import FAILED
+from histories.interruption import Interruption
+from histories.load import load
+from histories.product import Product
+from histories.steps import SWAP_STEPS
+
+
+@dataclass
+class Change:
+    """An upgrade or a rollback, from its first run until a run completes it."""
+
+    playbook: str
+    variables: Mapping[str, Any]
+    source: str
+    target: str
+    maybe_verified: set[str] = field(default_factory=set)
+    """The nodes that an interrupted run may have changed and verified."""
+
+
+@dataclass
+class Player:
+    """Each public method but play is a step."""
+
+    product: Product
+    chain: Sequence[str]
+    interrupted: Change | None = None
+    chance: random.Random = field(default_factory=lambda: random.Random(0))
+
+    def __post_init__(self) -> None:
+        self.fleet, self.hosts, self.model = self.product.fleet, self.product.hosts, self.product.model
+
+    def play(self, verb: str, *arguments: str) -> None:
+        if verb in self.model.edits:
+            self._configure(verb, *arguments)
+        else:
+            getattr(self, verb)(*arguments)
+        if not self.interrupted:
+            self._check()
+
+    def write(self) -> None:
+        known = len(self.model.data)
+        values: dict[int, int | None] = {key: key for key in range(known, known + 200)}
+        stored = [key for key, allowed in self.model.data.items() if None not in allowed]
+        for number, key in enumerate(self.chance.sample(stored, min(len(stored), 20))):
+            values[key] = self.chance.randrange(10**6) if number > 2 else None
+        with self.model.writing(values):
+            self.product.write(values)
+
+    def user(self, name: str) -> None:
+        self.password(name)
+
+    def admin(self, name: str) -> None:
+        self.model.administrators.add(name)
+        self.password(name)
+
+    def password(self, name: str) -> None:
+        password = f"secret-{self.chance.randrange(10**9)}"
+        self.product.set_password(name, password, name in self.model.administrators)
+        self.model.passwords.setdefault(name, []).append(password)
+
+    def cq(self, name: str) -> None:
+        self.product.add_query(name)
+        self.model.queries.add(name)
+
+    def upgrade(self, *fault: str) -> None:
+        self._upgrade(1, fault)
+
+    def leap(self, *fault: str) -> None:
+        self._upgrade(len(self.chain), fault)
+
+    def rollback(self, *fault: str) -> None:
+        variables = {"fleet_hosts": self.fleet.playbook}
+        if undone := self.interrupted:
+            self._change(Change("rollback", variables, undone.target, undone.source), fault)
+        elif len(self.model.path) > 1:
+            self._change(Change("rollback", variables, self.model.path[-1], self.model.path[-2]), fault)
+        else:
+            # There is no way back. Whether the run refuses or finds nothing to do, the nodes must stay as they are.
+            self._start("rollback", variables).wait()
+
+    def resume(self) -> None:
+        if self.interrupted:
+            self._change(self.interrupted, ())
+
+    def recover(self) -> None:
+        """Each node may end on either version, but must be verified if that is a new one."""
+        with load(self.product):
+            run = self._start("recover", {"fleet_hosts": self.fleet.playbook}).wait()
+        _succeeded(run)
+        if change := self.interrupted:
+            versions = self._versions()
+            assert set(versions.values()) <= {change.source, change.target}, f"the nodes serve {versions}"
+            self._finish(change, run, versions)
+
+    def cleanup(self) -> None:
+        """Operators clean up when all nodes run the same version."""
+        if len(set(self.model.versions.values())) == 1:
+            _succeeded(self._start("cleanup", {"fleet_hosts": self.fleet.playbook}).wait())
+            del self.model.path[:-1]
+
+    def _configure(self, place: str, name: str, value: str) -> None:
+        for host in self.hosts:
+            self.product.configure(host, place, self.product.settings[name], value)
+            if place != "api":
+                self.product.restart(host)
+        self.model.edits[place][name] = value
+
+    def _upgrade(self, hops: int, fault: Sequence[str]) -> None:
+        """In a cluster with two versions, complete the upgrade to the newer one."""
+        source, *newer = sorted(set(self.model.versions.values()), key=self.chain.index)
+        target = newer[0] if newer else self.chain[min(self.chain.index(source) + hops, len(self.chain) - 1)]
+        old, new = ({"file": str(packages() / f"{self.product.name}_{one}_amd64.deb")} for one in (source, target))
+        variables = {"fleet_target_version": target, "fleet_package": new, "fleet_rollback_package": old}
+        self._change(Change(self.fleet.playbook, variables, source, target), fault)
+
+    def _change(self, change: Change, fault: Sequence[str]) -> None:
+        start = partial(self._start, change.playbook, change.variables)
+        interruption = Interruption(fault[0], fault[1], self.hosts[int(fault[2]) - 1]) if fault else None
+        with load(self.product) as errors:
+            run, reached = interruption.run(start) if interruption else (start().wait(), False)
+        if reached and run.code != 0:
+            wait_for_workers(self.fleet)
+            change.maybe_verified = {name for name, version in self._versions().items() if version == change.target}
+            if interruption.moment in SWAP_STEPS:
+                change.maybe_verified.discard(interruption.host.name)
+            self.interrupted = change
+            return
+        _succeeded(run)
+        if len(self.hosts) > 1 and not (reached or self.interrupted):
+            assert not errors, f"clients of the cluster saw errors: {errors[:5]}"
+        self._finish(change, run, dict.fromkeys(self.model.versions, change.target))
+
+    def _finish(self, change: Change, run: Run, versions: Mapping[str, str]) -> None:
+        """Check that the report of a successful run verifies every change, and update the model."""
+        for name, version in versions.items():
+            is_unverified = version != self.model.versions[name] and name not in change.maybe_verified
+            if is_unverified or run.nodes[name]["status"] == "done":
+                _verified(run, name)
+        if change.maybe_verified:
+            # A cleanup refuses a node with a change that is not verified.
+            _succeeded(self.fleet.run("--check", playbook="cleanup", fleet_hosts=self.fleet.playbook))
+        self.model.arrive(versions, change.target)
+        self.interrupted = None
+
+    def _start(self, playbook: str, variables: Mapping[str, Any]) -> Run:
+        return self.fleet.start(playbook=playbook, **self.product.variables(), **variables)
+
+    def _versions(self) -> dict[str, str]:
+        """Return the version that each node serves, or "none"."""
+        versions = dict.fromkeys(self.model.versions, "none")
+        for host in self.hosts:
+            with suppress(*FAILED):
+                versions[host.name] = self.product.version(host)
+        return versions
+
+    def _check(self) -> None:
+        end = time.monotonic() + self.product.settling
+        while True:
+            try:
+                found = self.product.differences()
+            except FAILED as error:
+                found = [repr(error)]
+            if not found:
+                return
+            assert time.monotonic() < end, "\n".join(["the nodes differ from the model:", *found])
+            time.sleep(1)
+
+
+def _succeeded(run: Run) -> None:
+    assert run.code == 0, f"exit code {run.code}: {run.output}\n{run.text[-3000:]}"
+
+
+def _verified(run: Run, name: str) -> None:
+    """A run that only verifies an earlier change reports the status "nothing", with both comparisons."""
+    node = run.nodes[name]
+    service = node["service"] or {"compared": [], "not_compared": []}
+    verdict = f"{name} is reported as {node['status']}, with data {node['data']} and service {service}: {run.output}"
+    assert node["data"] == "same" and service["compared"] and not service["not_compared"], verdict

@@ -1,0 +1,105 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Histories as text, and their generation from a seed.
+
+A history is a list of steps, separated by semicolons:
+
+    write                      add, overwrite and delete data
+    file|env|api NAME VALUE    change one of the product's settings; "file" and "env" restart the service
+    user|admin NAME            add a user or an administrator
+    password NAME              change a password
+    cq NAME                    add a continuous query
+    upgrade, leap, rollback    go to the next version, to the last one, or back
+    resume, recover, cleanup   repeat the interrupted command, or run that playbook
+
+"kill|crash|outage MOMENT NODE" after upgrade, leap or rollback kills the controller, crashes the node, or does both.
+MOMENT is a step of the node's swap, such as "stop", or a number of tasks after the start of a phase, such as "verify+3".
+Nodes are counted from 1.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+SWAP_STEPS = ("install", "stop", "start", "ready", "stay")
+PHASES = {"upgrade": {"stage": 12, "backup": 12, "upgrade": 50, "verify": 15}, "rollback": {"rollback": 4}}
+"""The phases that can be interrupted, and the largest number of tasks after their start."""
+
+
+@dataclass(frozen=True)
+class Setting:
+    """A setting, the places where a history changes it, and its values."""
+
+    section: str
+    key: str
+    places: Sequence[str]
+    values: Sequence[object]
+
+
+def parse(history: str) -> list[list[str]]:
+    return [step.split() for step in history.split(";") if step.strip()]
+
+
+@dataclass
+class Generator:
+    """Generates steps. They name no versions, so they stay valid whatever an interrupted run has achieved."""
+
+    chance: random.Random
+    settings: Mapping[str, Setting]
+    has_queries: bool
+    nodes: int
+    hops: int
+    """The number of upgrades from the first version to the last."""
+    path: list[int] = field(default_factory=lambda: [0])
+    """The probable way to the current version."""
+    users: list[str] = field(default_factory=lambda: ["admin"])
+
+    def history(self, changes: int) -> str:
+        """Return a history with this number of upgrades and rollbacks."""
+        return "; ".join(step for turn in range(changes) for step in self._turn(turn))
+
+    def _turn(self, turn: int) -> Iterator[str]:
+        for number in range(self.chance.randint(2, 4)):
+            yield self._edit(f"{turn}{number}")
+        yield from self._change()
+        if self.chance.random() < 0.15:
+            yield "cleanup"
+            self.path = self.path[-1:]
+
+    def _edit(self, suffix: str) -> str:
+        kinds = ["write", "user", "admin", "password", "password", *["setting"] * 5, *["cq"] * self.has_queries]
+        kind = self.chance.choice(kinds)
+        if kind == "setting":
+            name, setting = self.chance.choice(list(self.settings.items()))
+            return f"{self.chance.choice(setting.places)} {name} {self.chance.choice(setting.values)}"
+        if kind == "password":
+            return f"password {self.chance.choice(self.users)}"
+        if kind in ("user", "admin"):
+            self.users.append(kind + suffix)
+        return kind if kind == "write" else f"{kind} {kind}{suffix}"
+
+    def _change(self) -> list[str]:
+        before = self.path
+        if before[-1] < self.hops and (len(before) == 1 or self.chance.random() < 0.6):
+            command = "leap" if self.chance.random() < 0.2 else "upgrade"
+            self.path = [*before, self.hops if command == "leap" else before[-1] + 1]
+        else:
+            command, self.path = "rollback", before[:-1] or before
+        if self.path == before or self.chance.random() < 0.35:
+            return [command]
+        moment = self._moment(PHASES.get(command, PHASES["upgrade"]))
+        fault = f"{self.chance.choice(['kill', 'crash', 'outage'])} {moment} {self.chance.randint(1, self.nodes)}"
+        # Before the swap, a rollback would undo the previous upgrade instead.
+        can_undo = command != "rollback" and moment in SWAP_STEPS
+        sequel = self.chance.choice(["resume", "resume", "recover", *["rollback"] * can_undo])
+        if sequel == "rollback" or (sequel == "recover" and command != "rollback"):
+            self.path = before
+        return [f"{command} {fault}", sequel]
+
+    def _moment(self, phases: Mapping[str, int]) -> str:
+        if self.chance.random() < 0.6:
+            return self.chance.choice(SWAP_STEPS)
+        phase, tasks = self.chance.choice(list(phases.items()))
+        return f"{phase}+{self.chance.randint(0, tasks)}"

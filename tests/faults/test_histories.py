@@ -1,0 +1,118 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whatever an operator does between upgrades, interruptions and rollbacks, the nodes serve what a model expects.
+
+histories/steps.py describes the steps, and ../README.md the variables.
+"""
+
+from __future__ import annotations
+
+import os
+import random
+import time
+from collections.abc import Callable, Sequence
+
+import pytest
+from conftest import Fleet
+from histories.couchdb import CouchDB
+from histories.host import Host
+from histories.influxdb import InfluxDB
+from histories.model import Model
+from histories.player import Player
+from histories.steps import Generator, parse
+
+from dbfleet_lab import genuine
+
+Start = Callable[..., Fleet]
+
+SETUPS = {
+    "inmem": (InfluxDB, 1, "--index inmem"),
+    "tsi1": (InfluxDB, 1, "--index tsi1"),
+    "single": (CouchDB, 1, "--balancers 0"),
+    "cluster": (CouchDB, 3, "--balancers 1"),
+}
+"""The product, the number of nodes, and further options of "lab up"."""
+FIRST_SEED, _, LAST_SEED = os.environ.get("SEEDS", "1-8").partition("-")
+CHANGES = int(os.environ.get("CHANGES", "4"))
+
+SHORT = {
+    "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback",
+    "single": "api timeout 3600; upgrade outage stay 1; resume; admin ann; file uuids 500; rollback",
+}
+VENDOR = {
+    "tsi1": (
+        ("1.8.10", "1.12.4"),
+        "user ann; cq counts; file rows 70; env buckets 6000; upgrade;"
+        " write; file auth true; admin bob; password ann; password admin; file rows 90; env body 150000; api hours 500;"
+        " cq more; rollback; write; password bob; file rows 110",
+    ),
+    "cluster": (
+        ("3.3.1", "3.4.3", "3.5.2"),
+        "user ann; file request 60000000; upgrade;"
+        " write; api document 7000000; api timeout 3600; admin bob; password ann; env processes 524288; upgrade;"
+        " write; user eve; password bob; password admin; file auth true; api timeout 1800; rollback;"
+        " password eve; file uuids 500; rollback; write",
+    ),
+}
+
+
+def versions(setup: str) -> Sequence[str]:
+    """Return the longest chain of versions. The format of tsi1 is stable from 1.5 on."""
+    chain = [one for one in SETUPS[setup][0].chain() if setup != "tsi1" or int(one.split(".")[1]) >= 5]
+    if len(chain) < 2:
+        pytest.skip("needs two of the vendor's packages from 1.5 on")
+    return chain
+
+
+def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = ()) -> None:
+    """Start nodes with some data and play the history. A failure names the step and how to replay it."""
+    kind, nodes, options = SETUPS[setup]
+    chain = chain or versions(setup)
+    options = f"--product {kind.name} --version {chain[0]} --nodes {nodes} --data none {options}"
+    one = fleet(*options.split(), kind=kind.kind)
+    hosts = [Host(name, f"dbfleet-{one.name}-{name}", one.address(name)) for name in one.hosts]
+    for host in hosts if "crash" in history or "outage" in history else ():
+        host.pin_address()
+    product = kind(one, hosts, Model(dict.fromkeys(one.hosts, chain[0]), [chain[0]]))
+    product.prepare()
+    player = Player(product, chain)
+    print(f"Replay with: HISTORY='{history}' tests/faults/run test_histories.py -k 'given and {setup}'")
+    for step in [["write"], *parse(history)]:
+        print(" ".join(step), end=": ", flush=True)
+        began = time.monotonic()
+        player.play(*step)
+        state = "interrupted" if player.interrupted else " ".join(product.model.versions.values())
+        print(f"{state} ({time.monotonic() - began:.0f} s)")
+
+
+@pytest.mark.sample
+@pytest.mark.smoke
+@pytest.mark.parametrize("setup", SHORT)
+def test_a_short_history(fleet: Start, setup: str) -> None:
+    play(fleet, setup, SHORT[setup])
+
+
+@pytest.mark.parametrize("setup", SETUPS)
+@pytest.mark.parametrize("seed", range(int(FIRST_SEED), int(LAST_SEED or FIRST_SEED) + 1))
+def test_a_seeded_history(fleet: Start, setup: str, seed: int) -> None:
+    kind, nodes, _options = SETUPS[setup]
+    generator = Generator(
+        random.Random(f"{setup} {seed}"), kind.settings, kind is InfluxDB, nodes, len(versions(setup)) - 1
+    )
+    print(f"Seed {seed}")
+    play(fleet, setup, generator.history(CHANGES))
+
+
+@pytest.mark.skipif("HISTORY" not in os.environ, reason="needs steps in HISTORY")
+@pytest.mark.parametrize("setup", SETUPS)
+def test_a_given_history(fleet: Start, setup: str) -> None:
+    play(fleet, setup, os.environ["HISTORY"])
+
+
+@pytest.mark.vendor
+@pytest.mark.parametrize("setup", VENDOR)
+def test_there_and_back_with_vendor_packages(fleet: Start, setup: str) -> None:
+    chain, history = VENDOR[setup]
+    if not set(chain) <= set(genuine.versions(SETUPS[setup][0].name)):
+        pytest.skip(f"needs the vendor's packages of {', '.join(chain)}")
+    play(fleet, setup, history, chain)
