@@ -128,7 +128,7 @@ def _of_newer_settings(etc, backup, settings, target):
     old, new = (defaults.documented(live_file.read(os.path.join(one, "default.ini"))) for one in (backup, etc))
     before = ini.effective([live_file.read(path) for path in config.ini_files(backup)], release(target))
     known = {one for name in old for one in defaults.spellings(name)}
-    newer = {one for name in new if name not in old for one in defaults.spellings(name)} - known
+    newer = {one for name in new if name not in old for one in defaults.spellings(name)} - known - {config.IN_MAINTENANCE}
     ours = {(name[1], value) for name, value in FORMATS}
     names = sorted(name for name in newer & set(settings) if before.get(name) != settings[name] and (name[1], settings[name]) not in ours)
     if not old or not names:

@@ -251,8 +251,9 @@ def test_a_server_that_does_not_read_the_formats_file_is_named(node):
 def test_a_setting_that_the_old_version_lacks_stops_the_rollback(node):
     node.back_up("3.3.1-3.5.2", "default.ini", DEFAULT_INI)
     node.change("3.3.1", "3.5.2")
-    node.write("default.ini", DEFAULT_INI + "[couchdb]\n;js_engine = spidermonkey\n;write_xxhash_checksums = true\n")
+    node.write("default.ini", DEFAULT_INI + "[couchdb]\n;js_engine = spidermonkey\n;maintenance_mode = false\n")
     node.write(LAST, "[couchdb]\nmax_document_size = 9\n[ours]\na = b\n")
+    node.prepare("3.5.2", "3.3.1")  # an interrupted rollback has left its flag
     assert node.findings("3.5.2", "3.3.1") == {}
     node.write(LAST, "[couchdb]\njs_engine = quickjs\n")
     assert ": [couchdb] js_engine." in node.findings("3.5.2", "3.3.1")["settings-unsupported"]
