@@ -1,6 +1,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+access-users:
+  severity: blocker
+  meaning: A rollback restores users or administrators that were removed since the upgrade.
+  action: Accept the finding, and remove them again afterwards.
 api-credentials:
   severity: error
   meaning: The server rejects the credentials, or the user is not a cluster administrator.
@@ -21,10 +25,18 @@ cluster-members:
   severity: error
   meaning: The run has more or fewer hosts than the cluster, or lacks members that took part in the change.
   action: Include every member in `--limit` and `fleet_hosts`, and give exactly these hosts the same `fleet_cluster`.
+config-temporary:
+  severity: error
+  meaning: The temporary configuration of an interrupted upgrade was edited.
+  action: Copy the staged file over it, and repeat the edit after the run.
 config-unusable:
   severity: error
   meaning: The configuration is missing, is not TOML, or has a value of the wrong type.
   action: Fix it, or set `influxdb_legacy_config_path`.
+data-moved:
+  severity: error
+  meaning: The configuration names other data directories than at the upgrade.
+  action: Move the data back before the rollback.
 disk-data:
   severity: error
   meaning: The migrated shards do not fit beside the old ones.
@@ -149,6 +161,10 @@ ssl-only:
   severity: warning
   meaning: The server uses HTTPS only, but the temporary port is unencrypted.
   action: Block `influxdb_legacy_quiet_port` in the firewall.
+users-restored:
+  severity: warning
+  meaning: A rollback restores the users, passwords and permissions from before the upgrade.
+  action: Repeat those changes afterwards.
 writes-since:
   severity: blocker
   meaning: A rollback loses points written since the upgrade, or they could not be counted.

@@ -135,6 +135,7 @@ node:
         - C(exists), C(lock) (the lock file's content), C(swap) (C(id), C(state), C(step), C(finished), C(outcome) and C(running)),
           C(installation) (C(id) and C(finished), for Cloudant Local) and C(journal) (C(entries) and C(last)), each null if absent.
           C(backups) lists the complete backups, and C(unproved) the changes whose data was never verified.
+          C(service_unverified) is true until the service comparison of the last swap has passed.
       type: dict
     disk:
       description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state directory or will hold it.

@@ -33,23 +33,25 @@ options:
     choices: [predicted, recorded, compared]
     required: true
   product:
-    description: V(other) observes only the listeners, and whether O(url) needs credentials.
+    description:
+      - V(influxdb_data) and V(influxdb_meta) are the nodes of a cluster. For V(haproxy), O(url) is the statistics page.
+      - V(other) observes only the listeners, and whether O(url) needs credentials.
     type: str
-    choices: [cloudant, couchdb, influxdb, influxdb_join, other]
+    choices: [cloudant, couchdb, haproxy, influxdb, influxdb_data, influxdb_join, influxdb_meta, other]
     default: other
   service:
     description: The name of the service.
     type: str
     required: true
   program:
-    description: The server's binary. For O(product=influxdb) its path, otherwise its name is enough.
+    description: The server's binary. For InfluxDB its path, otherwise its name is enough.
     type: str
     required: true
   config:
     description: The server's configuration file, or for Cloudant Local and CouchDB its directory.
     type: path
   url:
-    description: The server's HTTP API as seen from the node itself. Proxies are not used. Required unless O(product=other).
+    description: The server's HTTP API as seen from the node itself. Proxies are not used. Optional for V(haproxy) and V(other).
     type: str
   certificate:
     description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
@@ -59,7 +61,7 @@ options:
     type: bool
     default: true
   ca_path:
-    description: For HTTPS to Cloudant Local or CouchDB, a PEM file of CA certificates on the node. Defaults to the system's.
+    description: For HTTPS to Cloudant Local, CouchDB or HAProxy, a PEM file of CA certificates on the node. Defaults to the system's.
     type: path
   username:
     description: An administrator, if authentication is enabled.
@@ -152,6 +154,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer
     CouchdbObserver,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.observer import HaproxyObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.cluster_observer import (
+    DataNodeObserver,
+    MetaNodeObserver,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.observer import JoinObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
@@ -165,8 +172,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 OBSERVERS = {
     "cloudant": CloudantObserver,
     "couchdb": CouchdbObserver,
+    "haproxy": HaproxyObserver,
     "influxdb": InfluxdbObserver,
     "influxdb_join": JoinObserver,
+    "influxdb_data": DataNodeObserver,
+    "influxdb_meta": MetaNodeObserver,
     "other": Observer,
 }
 TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}, "defaults": {"type": "str"}}
@@ -196,6 +206,8 @@ REQUIRED = [
     ("product", "couchdb", ["url", "config"]),
     ("product", "influxdb", ["url", "config"]),
     ("product", "influxdb_join", ["url", "config"]),
+    ("product", "influxdb_data", ["url", "config"]),
+    ("product", "influxdb_meta", ["url", "config"]),
 ]
 
 

@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import cluster_observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from dbfleet_lab import loopback
@@ -22,7 +23,7 @@ class Service:
     """Calls node_service's states for a server."""
 
     def __init__(self, server, directory):
-        self.server, self.directory = server, directory
+        self.server, self.directory, self.observer = server, directory, InfluxdbObserver
 
     def call(self, state, **options):
         params = {
@@ -39,7 +40,7 @@ class Service:
             "announced": [],
             "accept": [],
         }
-        return STATES[state](InfluxdbObserver, {**params, **options}, False)
+        return STATES[state](self.observer, {**params, **options}, False)
 
     def predict(self, old="", new="", **options):
         """Predict a restart with one replacement in the configuration."""
@@ -92,6 +93,13 @@ def test_lost_authentication_is_predicted_and_needs_acceptance_by_name(service):
     assert ids(result) == ["access-anonymous"]
     assert "querying without credentials: refused -> allowed" in result["objection"]
     assert service.call("compared", accept="access-anonymous")["objection"] == ""
+
+
+@pytest.mark.parametrize("observer", [cluster_observer.DataNodeObserver, cluster_observer.MetaNodeObserver])
+def test_lost_authentication_is_predicted_for_the_nodes_of_a_cluster(service, observer):
+    service.observer = observer
+    assert service.predict()["findings"] == []
+    assert "[http] auth-enabled: true -> false" in service.predict("auth-enabled = true", "")["findings"][-1]["message"]
 
 
 def test_a_changed_secret_is_named_and_not_shown(service):

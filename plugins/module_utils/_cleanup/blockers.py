@@ -49,7 +49,7 @@ def _unfinished(state_dir, state):
 
 def _unverified(state_dir, state, accept):
     # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
-    unverified = [change["id"] for change in state["unproved"]]
+    unverified = [change["id"] for change in state["unproved"]] + ([state["swap"]["id"]] if state.get("service_unverified") else [])
     for name in state["backups"]:
         backup = os.path.join(state_dir, "backup", name)
         verification = os.path.join(backup, "proved.json")

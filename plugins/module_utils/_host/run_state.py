@@ -32,6 +32,7 @@ def state(state_dir):
         "exists": os.path.isdir(state_dir),
         "lock": lock.read(state_dir),
         "swap": swap(state_dir),
+        "service_unverified": service_is_unverified(state_dir),
         "installation": installation(state_dir),
         "join": join(state_dir),
         "journal": {"entries": len(lines), "last": lines[-1]} if lines else None,
@@ -52,6 +53,16 @@ def swap(state_dir):
         found = {}
     keys = ("id", "state", "step", "finished", "outcome")
     return dict(((key, found.get(key)) for key in keys), running=locked(os.path.join(state_dir, "swap.lock")))
+
+
+def service_is_unverified(state_dir):
+    # type: (str) -> bool
+    """Return whether the last swap ran after the service was recorded, and no comparison has passed since."""
+    last = (swap(state_dir) or {}).get("id")
+    baseline = read_json(os.path.join(state_dir, "backup", last, "service.json")) if last else {}
+    if baseline.get("verified", True):
+        return False
+    return bool(baseline["observation"]["time"] < os.path.getmtime(os.path.join(state_dir, "swap.json")))
 
 
 def installation(state_dir):

@@ -40,11 +40,13 @@ class InfluxdbObserver(Observer):
     """Every version reads the bcrypt hashes of every other, so logins are not observed."""
 
     variables = "INFLUXD"
+    api_class = Api  # type: Any
+    explains = True
 
     def __init__(self, params, baseline):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
         super(InfluxdbObserver, self).__init__(params, baseline)
-        self._api = Api(params)
+        self._api = self.api_class and self.api_class(params)
         self._meta_dir = ""
 
     def parts(self):
@@ -83,10 +85,14 @@ class InfluxdbObserver(Observer):
             raise FleetError("The environment of influxd cannot be read: {0}".format(error))
         return dict(entry.partition("=")[::2] for entry in text.split("\0") if entry.startswith(("INFLUXDB_", "HOME=", "USER=")))
 
-    def _settings(self):
+    def _configured(self):
         # type: () -> Dict[str, Any]
         environ = self._environment()
-        found = settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
+        return settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
+
+    def _settings(self):
+        # type: () -> Dict[str, Any]
+        found = self._configured()
         if self._api.version >= [1, 3]:
             settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
         self._meta_dir = found["settings"].get("[meta] dir", "")
@@ -104,7 +110,7 @@ class InfluxdbObserver(Observer):
         """The index is read on the side of the queries that makes it cover a concurrent change."""
         index = self._index()
         queries = jobs.continuous_queries(self._api)
-        explains = self.baseline.get("explains", True) and self._api.version >= jobs.EXPLAINS_SINCE
+        explains = self.baseline.get("explains", self.explains) and self._api.version >= jobs.EXPLAINS_SINCE
         states = {
             name: jobs.parse_error(self._api, text) or (explains and jobs.plan_error(self._api, text)) or rule.RUNS
             for name, text in queries.items()
@@ -127,7 +133,7 @@ class InfluxdbObserver(Observer):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """Ask the target's own binary for its settings, and whether it parses the continuous queries. Only single servers are started."""
         target, environ, found = self.params["target"], self._environment(), {}  # type: Dict[str, Any], Dict[str, str], Dict[str, Any]
-        user, is_single = self.processes[0]["user"], now.get("metadata") or self._api.version < [0, 12]
+        user, is_single = self.processes[0]["user"], now.get("metadata") or (self._api and self._api.version < [0, 12])
         with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(program, user) as sandbox:
             config = sandbox.copy(target["config"] or self.params["config"])
             if "settings" in now:

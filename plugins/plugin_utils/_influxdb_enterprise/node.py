@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     recovery,
     swap_id,
     unfinished,
+    unverified,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Recovery, Verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurp_text
@@ -59,7 +60,7 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: F
 
     installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
     """
-    resume = unfinished(info, SWAP_ID)
+    resume = unverified(info, SWAP_ID)
     installed = info["package"]["upstream"]
     settings = _settings(info, slurp_text(config, path), installed, path)
     node: EnterpriseNode = {
@@ -213,6 +214,7 @@ def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direc
         "rank": -1 if node["resume"] else (turn if direction == "upgrade" else 2 - turn) * RANKS + rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
         "disk_needed": needed,
+        "stages_rollback": node["service"]["active"] and not unfinished(node, SWAP_ID),
     }
 
 

@@ -138,6 +138,25 @@ def _listeners(file: _Table) -> list[str]:
     return [name for name in _PLUGINS if any(table.flag("enabled") for table in plugins.tables(name))]
 
 
+def inputs(text: str, path: str) -> list[dict[str, Any]]:
+    """Return the input plugins that have a port and a database, enabled or not. default_address is the server's bind-address."""
+    file = _read(text, path)
+    plugins = file.table("input_plugins")
+    return [
+        {
+            "plugin": name,
+            "enabled": table.flag("enabled"),
+            "port": table.number("port"),
+            "udp": name != "graphite" or table.flag("udp_enabled"),
+            "address": table.text("address"),
+            "default_address": file.text("bind-address"),
+        }
+        for name in (*_PLUGINS, "collectd")
+        for table in plugins.tables(name)
+        if table.port("port") and table.text("database")
+    ]
+
+
 def _sharding(table: _Table) -> dict[str, Any]:
     short, long = table.table("short-term"), table.table("long-term")
     return {

@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
+    inputs,
     quiet,
     settings,
 )
@@ -35,6 +36,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import p
 SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
 MIGRATES = "influxdb_legacy"
 """The path that migrates data. The other one only changes the version."""
+TEMPORARY = "# Temporary file of dbfleet.upgrade, which keeps clients out. Do not edit it.\n"
 
 
 class LegacyNode(Node):
@@ -43,6 +45,7 @@ class LegacyNode(Node):
     config_path: str
     config_error: str | None
     settings: Any  # see config.settings(); None if the configuration is unusable
+    inputs: list[dict[str, Any]]  # see config.inputs()
     hosts: list[str]  # the cluster members in this run
     installed: str  # the package's version; during an unfinished upgrade, version is the source version
     server: Any  # version, metadata, shards and storage from influxdb_legacy_info; None if the query failed
@@ -60,6 +63,7 @@ def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequ
         "config_path": path,
         "config_error": None,
         "settings": None,
+        "inputs": [],
         "resume": resume,
         "hosts": list(hosts),
         "installed": installed,
@@ -68,6 +72,7 @@ def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequ
         "api": {"reason": None, "message": None},
     }
     try:
+        node["inputs"] = inputs(slurp_text(config, path), path)
         node["settings"] = settings(slurp_text(config, path), path)
     except FleetError as error:
         node["config_error"] = str(error)
@@ -85,21 +90,24 @@ def asked(node: LegacyNode, result: Facts) -> LegacyNode:
 
 def quiet_config(config: Facts, path: str, port: int) -> str:
     """Return the configuration that keeps clients out. config is a slurp result."""
-    return quiet(slurp_text(config, path), port)
+    return TEMPORARY + quiet(slurp_text(config, path).replace(TEMPORARY, ""), port)
 
 
 def address(config: Facts, path: str, host: str) -> dict[str, Any]:
     """Return the API's address as seen from the node. host overrides bind-address.
 
-    HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute.
+    HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute. The configuration
+    that keeps clients out adds temporary.
     """
-    found = settings(slurp_text(config, path), path)["api"]
+    text = slurp_text(config, path)
+    found = settings(text, path)["api"]
     bound = found["bind_address"].strip("[]")
     own = "127.0.0.1" if bound in ("", "0.0.0.0", "::") else bound
     ssl = found["port"] is None and found["ssl_port"] is not None
     certificate = found["ssl_cert"] if ssl and found["ssl_cert"].startswith("/") else ""
     port = found["ssl_port" if ssl else "port"] or 8086
-    return {"host": host.strip("[]") or own, "port": port, "ssl": ssl, "certificate": certificate}
+    api = {"host": host.strip("[]") or own, "port": port, "ssl": ssl, "certificate": certificate}
+    return {**api, "temporary": True} if TEMPORARY in text else api
 
 
 def ready(api: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import (
     check_settings,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.inputs import check_inputs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import (
     MIGRATES,
     LegacyNode,
@@ -40,7 +41,7 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     requested: name (of the host), given (shard spaces), pause, forks, room (result of df -Pk), now (Unix time), proofs (paths of
     verification records), way_back (the rollback package). ansible-core 2.16 passes numbers as strings.
     """
-    found = [*_check_service(node), *_check_config(node)]
+    found = [*_check_service(node), *check_config(node)]
     resume = node["resume"]
     if resume and not same(resume["target"], target):
         found.append(_other_target(resume))
@@ -49,6 +50,7 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     if resume or found or same(node["version"], target):
         return found
     found += [*_check_cluster(node, int(requested["forks"])), *of_way_back(requested["way_back"])]
+    found += check_inputs(node.get("inputs", ()), node["version"], target)
     config_findings = check_settings(node["settings"])
     if is_08(node["version"]):  # only the layout matters, for finding the shards
         return [
@@ -103,7 +105,7 @@ def _check_service(node: LegacyNode) -> Iterator[Finding]:
         )
 
 
-def _check_config(node: LegacyNode) -> Iterator[Finding]:
+def check_config(node: LegacyNode) -> Iterator[Finding]:
     if node["config_error"]:
         yield finding(
             "config-unusable",

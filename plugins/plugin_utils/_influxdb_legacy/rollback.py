@@ -6,16 +6,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from posixpath import normpath
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import (
+    metadata_objects,
+    unpack,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.config import settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.inputs import check_inputs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import LegacyNode, is_migration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.preflight import check_config
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 
-def absent(node: LegacyNode, note: Facts) -> list[Finding]:
-    """Report members that took part in a change but are missing from this run. note: its cluster.json, or {}."""
+def absent(node: LegacyNode, note: Facts, temporary: Sequence[Facts] = ()) -> list[Finding]:
+    """Return the errors that keep a change from being resumed or rolled back.
+
+    note: its cluster.json, or {}. temporary: while clients are kept out, the results of stat for the configuration and its staged copy.
+    """
+    return [*_missing_members(node, note), *_temporary_edited(node, temporary)]
+
+
+def _missing_members(node: LegacyNode, note: Facts) -> list[Finding]:
     missing = [name for name in note.get("nodes", ()) if name not in node["hosts"]]
     if not missing:
         return []
@@ -29,15 +46,35 @@ def absent(node: LegacyNode, note: Facts) -> list[Finding]:
     ]
 
 
+def _temporary_edited(node: LegacyNode, files: Sequence[Facts]) -> list[Finding]:
+    if len({one["stat"].get("checksum") for one in files}) < 2 or not all(one["stat"]["exists"] for one in files):
+        return []
+    return [
+        finding(
+            "config-temporary",
+            "error",
+            f"{node['config_path']} was edited while it is the temporary file that keeps clients out, so the edit would be lost",
+            f"copy {files[-1]['stat']['path']} over it, run again, and repeat the edit afterwards",
+        )
+    ]
+
+
 def lost_on_the_way_back(node: LegacyNode, change: Change, seen: Facts) -> list[Finding]:
-    """Return the findings about data that rolling back a change would lose.
+    """Return the findings about what rolling back a change would lose or alter.
 
     seen: first (the node reports for its cluster), copied (the swap's record, or {}), closed (clients are still kept out), old_shards
-    (their number), since (the result of counting newer points).
+    (their number), since (the result of counting newer points), before (the fingerprint from before the change, or {}),
+    config (the slurped configuration from then).
     """
-    if not seen["copied"] or seen["closed"]:
+    if node["config_error"]:
+        return list(check_config(node))
+    is_back = node["resume"] and node["server"] and same(node["installed"], change["source"])
+    if not seen["copied"] or seen["closed"] or is_back:
         return []
-    found = []
+    found = [
+        *_moved(node, seen.get("config") or {}),
+        *check_inputs(node.get("inputs", ()), change["target"], change["source"]),
+    ]
     copied = [entry["path"] for entry in seen["copied"].get("keep", ()) if entry["existed"]]
     if (
         is_migration(change["id"])
@@ -52,7 +89,40 @@ def lost_on_the_way_back(node: LegacyNode, change: Change, seen: Facts) -> list[
                 "restore your own backup into an installation of the old version",
             )
         )
-    return [*found, *(_writes_since(change["source"], seen["since"]) if seen["first"] else ())]
+    if seen["first"]:
+        found += [*_writes_since(change["source"], seen["since"]), *_users_since(node, seen.get("before") or {})]
+    return found
+
+
+def _moved(node: LegacyNode, config: Facts) -> Iterator[Finding]:
+    """The copies go back to their earlier paths, where the current configuration would not find them."""
+    now, path = node["settings"], node["config_path"]
+    before = settings(slurp_text(config, path), path) if "content" in config else now
+    keys = [key for key in ("storage_dir", "raft_dir", "wal_dir") if normpath(before[key]) != normpath(now[key])]
+    moved = [f"{before[key]} is now {now[key]}" for key in keys]
+    if moved:
+        message = f"The data has moved since the upgrade: {', '.join(moved)}"
+        yield finding("data-moved", "error", message, "move it back, and restore these paths in the configuration")
+
+
+def _users_since(node: LegacyNode, before: Facts) -> Iterator[Finding]:
+    """The restored raft log holds the users and their passwords."""
+    if "content" not in before:
+        return
+    then = _users(unpack(dict(before))["metadata"])
+    now = _users(node["server"]["metadata"]) if node["server"] else then
+    lost = f". Created since, and lost: {some(sorted(now - then))}" if now - then else ""
+    message = f"The rollback restores the users, passwords and permissions from before the upgrade{lost}"
+    yield finding("users-restored", "warning", message, "repeat those changes afterwards")
+    if then - now:
+        message = f"The rollback restores users that were removed since the upgrade: {some(sorted(then - now))}"
+        yield finding(
+            "access-users", "blocker", message, "add access-users to fleet_accept, and remove them again afterwards"
+        )
+
+
+def _users(metadata: Facts) -> set[str]:
+    return set(metadata_objects({**metadata, "databases": (), "continuous_queries": {}}))
 
 
 def _writes_since(source: str, since: Facts) -> Iterator[Finding]:

@@ -48,6 +48,12 @@ def unfinished(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
     return _change(match)
 
 
+def unverified(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
+    """Return the change of a swap that is unfinished, or whose service comparison has not passed; otherwise None."""
+    match = node["state"].get("service_unverified") and pattern.match(node["state"]["swap"]["id"])
+    return _change(match) if match else unfinished(node, pattern)
+
+
 def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
     """Return the unfinished change, the last finished one, and whether the node is locked."""
     ids = [

@@ -78,7 +78,7 @@ argument_specs:
     options: *options
   stage:
     author: dbfleet contributors
-    short_description: Stage both packages and the configuration
+    short_description: Stage both packages
     description: Changes only the state directory. Validates the configuration with the new binary.
     options: *options
   backup:
@@ -97,6 +97,12 @@ argument_specs:
     short_description: Verify the running version and the backend servers
     description: Also returns a healthy balancer to service after an interrupted run.
     options: *options
+  stage_rollback:
+    author: dbfleet contributors
+    short_description: Validate the current configuration with the old binary
+    description: Runs before a requested rollback of HAProxy. Changes only the state directory.
+    options: *options
+
   rollback:
     author: dbfleet contributors
     short_description: Restore and verify the old version

@@ -1,12 +1,11 @@
 ---
 - name: Copy configuration, unit and environment files
   dbfleet.upgrade.node_copies:
-    paths: "{{ (__configuration + __service.environment_files + __service.unit_files + __service.scripts) | unique }}"
+    paths: "{{ (cloudant_lb_config_files + __service.environment_files + __service.unit_files + __service.scripts) | unique }}"
     dest: "{{ cloudant_lb_backup_dir }}/files"
-    attempt: "{{ hostvars['localhost'].fleet_run.id if cloudant_lb_node.resume is none else omit }}"
+    attempt: "{{ hostvars['localhost'].fleet_run.id if cloudant_lb_node.resume is none and not cloudant_lb_mark else omit }}"
   register: __cloudant_lb_copies
   vars:
-    __configuration: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('configuration', cloudant_lb_config) }}"
     __service: "{{ cloudant_lb_node.service }}"
 
 - name: Record the backup

@@ -8,9 +8,7 @@
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"
     rollback_package: "{{ (fleet_old_package | dbfleet.upgrade.fleet('swap_package')) if fleet_old_package else omit }}"
     displaced: "{{ fleet_displaced_packages }}"
-    files:
-      - src: "{{ cloudant_lb_staged_config }}"
-        dest: "{{ cloudant_lb_config }}"
+    preserve: "{{ cloudant_lb_config_files }}"
     ready:
       url: "{{ cloudant_lb_endpoint.url }}"
       ca_path: "{{ cloudant_lb_ca_path or omit }}"

@@ -11,6 +11,13 @@
     - not cloudant_lb_alone
     - cloudant_lb_seen[1:] | dbfleet.upgrade.cloudant_lb('serving') | length == 0
 
+# The failover restarts HAProxy, so a run that finds the out-of-service record keeps the baseline.
+- name: Record the service
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    cloudant_lb_service_state: recorded
+  when: cloudant_lb_mark | length == 0
+
 - name: Record the balancer's state
   ansible.builtin.set_fact:
     cloudant_lb_mark: "{{ cloudant_lb_seen[0] | dbfleet.upgrade.cloudant_lb('mark', cloudant_lb_alone, __cloudant_lb_change) }}"

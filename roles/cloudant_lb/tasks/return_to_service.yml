@@ -5,6 +5,13 @@
 - name: Verify the backends
   ansible.builtin.include_tasks: verify_backends.yml
 
+# A failover that is undone is not held up, because no peer may be serving.
+- name: Compare the service before it gets traffic
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    cloudant_lb_service_state: compared
+  when: fleet_swap | length > 0
+
 - name: Start keepalived
   ansible.builtin.service:
     name: "{{ cloudant_lb_keepalived_service }}"

@@ -15,6 +15,7 @@
     service: "{{ cloudant_lb_service }}"
     stop_first: true
     rollback_package: "{{ __cloudant_lb_old | dbfleet.upgrade.fleet('swap_package') }}"
+    preserve: "{{ cloudant_lb_config_files }}"
     ready:
       url: "{{ cloudant_lb_endpoint.url }}"
       ca_path: "{{ cloudant_lb_ca_path or omit }}"

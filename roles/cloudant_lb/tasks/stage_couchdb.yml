@@ -10,6 +10,8 @@
       from: "{{ cloudant_lb_node.version }}"
       sha256: "{{ cloudant_lb_offer.sha256 | default('') }}"
 
-- name: Stage the configuration
-  ansible.builtin.include_tasks: stage_config.yml
+- name: Check that the new version accepts the configuration
+  ansible.builtin.include_tasks: validate_config.yml
+  vars:
+    cloudant_lb_next: "{{ fleet_new_package }}"
   when: cloudant_lb_node.resume is none

@@ -1,5 +1,5 @@
 ---
-cloudant_lb_staged_config: "{{ fleet_state_dir }}/stage/haproxy.cfg"
+cloudant_lb_config_files: "{{ cloudant_lb_node | dbfleet.upgrade.cloudant_lb('configuration', cloudant_lb_config) }}"
 cloudant_lb_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
 # Holds the balancer's state from before the change. It exists while the balancer is out of service.
 cloudant_lb_mark_file: "{{ fleet_state_dir }}/cloudant_lb_out.json"

@@ -144,6 +144,12 @@ argument_specs:
       - Writes only to the state directory. Sets C(fleet_fingerprint).
       - Undoes the drain of an interrupted run on a node that already has the target version.
     options: *options
+  stage_rollback:
+    author: dbfleet contributors
+    short_description: Predict the service under the old version
+    description: Runs before a requested rollback. Changes only the state directory. Adds to C(fleet_findings).
+    options: *options
+
   rollback:
     author: dbfleet contributors
     short_description: Restore the old version and wait for the node to rejoin the cluster

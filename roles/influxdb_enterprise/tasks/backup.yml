@@ -16,6 +16,12 @@
       + influxdb_enterprise_peer_findings }}"
     __influxdb_enterprise_blockers: "{{ __influxdb_enterprise_found | dbfleet.upgrade.fleet('speaking_against', fleet_accept) }}"
 
+- name: Record the service
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_enterprise_service_state: recorded
+  when: influxdb_enterprise_node.resume is none
+
 - name: Record the backup
   ansible.builtin.set_fact:
     fleet_backup:

@@ -17,6 +17,12 @@
     influxdb_renews_fingerprint: "{{ influxdb_uses_snapshot and not influxdb_enterprise_rewritten }}"
   when: influxdb_enterprise_node.kind == 'data'
 
+- name: Record the service before a requested rollback
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_enterprise_service_state: recorded
+  when: __influxdb_enterprise_direction == 'rollback' and influxdb_enterprise_node.resume is none
+
 - name: Stop a cluster whose nodes roll back together
   ansible.builtin.include_tasks: stop_cluster.yml
   when: influxdb_enterprise_at_once

@@ -23,6 +23,12 @@
       from: "{{ influxdb_enterprise_node.version }}"
       sha256: "{{ fleet_packages.new.sha256 | default('') }}"
 
+- name: Check that the new version reads the settings with the same effect
+  ansible.builtin.include_tasks: predict_service.yml
+  vars:
+    influxdb_enterprise_next: "{{ fleet_new_package }}"
+  when: influxdb_enterprise_node.resume is none
+
 # Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline.
 - name: Copy configuration, unit and environment files and the metadata directory
   dbfleet.upgrade.node_copies:

@@ -8,6 +8,8 @@
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"
     rollback_package: "{{ (fleet_old_package | dbfleet.upgrade.fleet('swap_package')) if fleet_old_package else omit }}"
     displaced: "{{ fleet_displaced_packages }}"
+    preserve:
+      - "{{ influxdb_enterprise_node.config_path }}"
     keep:
       - "{{ influxdb_enterprise_node.settings.meta_dir }}"
     put_back: "{{ __influxdb_enterprise_former | ternary('always', 'if_needed') }}"

@@ -7,6 +7,12 @@
     id: "{{ fleet_plan_node.backup_id }}"
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_enterprise_node.service.name }}"
+    preserve:
+      - "{{ influxdb_enterprise_node.config_path }}"
+    keep:
+      - "{{ influxdb_enterprise_node.settings.meta_dir }}"
+    folders: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('folders') }}"
+    keep_unit: true
     storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
     left_by_new: "{{ influxdb_enterprise_unreadable }}"
     stop_first: "{{ influxdb_enterprise_rewritten }}"

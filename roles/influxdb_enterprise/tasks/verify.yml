@@ -20,6 +20,11 @@
   ansible.builtin.include_tasks: verify_data.yml
   when: fleet_plan_node.state == 'upgrade'
 
+- name: Require the same service
+  ansible.builtin.fail:
+    msg: "{{ fleet_service.objection }}"
+  when: fleet_service.objection | default('') | length > 0
+
 - name: Record the verification
   ansible.builtin.set_fact:
     fleet_standing: ""

@@ -15,6 +15,12 @@
     - influxdb_enterprise_node.kind == 'data'
     - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
 
+# A run that ends before this comparison has passed is resumed. A loss of data has a record of its own.
+- name: Compare the service
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_enterprise_service_state: compared
+
 # The gate and the report judge the other data nodes by their own comparisons.
 - name: Fail unless this data node is verified
   ansible.builtin.fail:

@@ -22,6 +22,20 @@
         msg: "{{ __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('not_drained') }}"
       when: __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('not_drained') | length > 0
 
-- name: Return the node to the load balancers
-  ansible.builtin.include_tasks: undrain.yml
+- name: Return a drained node to the load balancers
   when: influxdb_enterprise_node.out | length > 0
+  block:
+    - name: Compare the service before it gets traffic
+      ansible.builtin.include_tasks: service.yml
+      vars:
+        influxdb_enterprise_service_state: compared
+        influxdb_enterprise_probes: true
+      when: fleet_plan_node.state == 'upgrade'
+
+    - name: Require the same service
+      ansible.builtin.fail:
+        msg: "{{ fleet_service.objection }}"
+      when: fleet_service.objection | default('') | length > 0
+
+    - name: Return the node to the load balancers
+      ansible.builtin.include_tasks: undrain.yml

@@ -16,6 +16,18 @@ influxdb_enterprise_address: "{{ influxdb_enterprise_host or hostvars[inventory_
 influxdb_enterprise_served_config: "{{ influxdb_enterprise_config_path or (influxdb_enterprise_inspection
   | dbfleet.upgrade.influxdb_enterprise('config_path')) }}"
 influxdb_enterprise_backup_dir: "{{ fleet_state_dir }}/backup/{{ fleet_plan_node.backup_id }}"
+# The options of node_service that describe the node.
+influxdb_enterprise_observed:
+  product: influxdb_{{ influxdb_enterprise_node.kind }}
+  service: "{{ influxdb_enterprise_node.service.name }}"
+  program: "{{ fleet_node.binary or (influxdb_enterprise_node.processes | selectattr('service') | map(attribute='exe') | list
+    + ['/usr/bin/' ~ influxdb_enterprise_kinds[influxdb_enterprise_node.kind].program]) | first }}"
+  config: "{{ influxdb_enterprise_node.config_path }}"
+  url: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb('local_url') }}"
+  certificate: "{{ influxdb_enterprise_node.settings.http.certificate if influxdb_enterprise_node.settings.http.https else none }}"
+  username: "{{ influxdb_enterprise_admin_user }}"
+  password: "{{ influxdb_enterprise_admin_password }}"
+  timeout: "{{ influxdb_enterprise_timeout }}"
 
 # Only data nodes are behind load balancers.
 influxdb_enterprise_node_balancers: "{{ influxdb_enterprise_balancers

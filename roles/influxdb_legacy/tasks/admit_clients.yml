@@ -1,10 +1,10 @@
 ---
 # The new version listens on a temporary port until the shard spaces exist.
 - name: Check whether the temporary configuration is active
-  ansible.builtin.stat:
-    path: "{{ item }}"
-  loop: ["{{ influxdb_legacy_config_path }}", "{{ influxdb_legacy_own_config }}"]
-  register: __influxdb_legacy_configs
+  ansible.builtin.slurp:
+    src: "{{ influxdb_legacy_config_path }}"
+  register: __influxdb_legacy_served
+  no_log: true
 
 - name: Create the shard spaces on the first node
   ansible.builtin.include_tasks: shard_spaces.yml
@@ -30,13 +30,11 @@
     fleet_standing: "{{ influxdb_legacy_standing }}"
 
 - name: Restore the original configuration
-  ansible.builtin.copy:
+  # An existing file keeps its owner and mode.
+  ansible.builtin.copy:  # noqa: risky-file-permissions
     src: "{{ influxdb_legacy_own_config }}"
     dest: "{{ influxdb_legacy_config_path }}"
     remote_src: true
-    owner: "{{ __influxdb_legacy_configs.results[0].stat.pw_name | default(__influxdb_legacy_configs.results[0].stat.uid) }}"
-    group: "{{ __influxdb_legacy_configs.results[0].stat.gr_name | default(__influxdb_legacy_configs.results[0].stat.gid) }}"
-    mode: "{{ __influxdb_legacy_configs.results[0].stat.mode }}"
   when: influxdb_legacy_closed | bool
 
 - name: Query the server on its client port

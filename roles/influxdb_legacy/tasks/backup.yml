@@ -13,6 +13,12 @@
     attempt: "{{ hostvars['localhost'].fleet_run.id if influxdb_legacy_first_attempt else omit }}"
   register: __influxdb_legacy_copies
 
+- name: Record the service
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_legacy_service_state: recorded
+  when: influxdb_legacy_first_attempt
+
 - name: Take the fingerprint of the cluster
   when: influxdb_legacy_first_attempt
   vars:

@@ -11,11 +11,12 @@
       register: __influxdb_legacy_copied
       failed_when: false
 
-    - name: Check whether the temporary configuration is active
-      ansible.builtin.stat:
-        path: "{{ item }}"
-      loop: ["{{ influxdb_legacy_config_path }}", "{{ __influxdb_legacy_dir }}/files{{ influxdb_legacy_config_path }}"]
-      register: __influxdb_legacy_configs
+    - name: Read the configuration from before the change
+      ansible.builtin.slurp:
+        src: "{{ __influxdb_legacy_dir }}/files{{ influxdb_legacy_config_path }}"
+      register: __influxdb_legacy_earlier
+      failed_when: false
+      no_log: true
 
     - name: Find the 0.7 shards
       ansible.builtin.find:
@@ -52,3 +53,5 @@
           closed: "{{ influxdb_legacy_closed | bool }}"
           old_shards: "{{ __influxdb_legacy_old.matched | default(0) }}"
           since: "{{ __influxdb_legacy_since }}"
+          before: "{{ __influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note') }}"
+          config: "{{ __influxdb_legacy_earlier }}"

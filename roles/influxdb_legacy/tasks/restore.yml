@@ -14,6 +14,7 @@
     state_dir: "{{ fleet_state_dir }}"
     service: "{{ influxdb_legacy_service }}"
     stop_first: true
+    preserve: "{{ [] if influxdb_legacy_closed | bool else [influxdb_legacy_config_path] }}"
     rollback_package: "{{ __influxdb_legacy_old | dbfleet.upgrade.fleet('swap_package') }}"
     ready: "{{ influxdb_legacy_own_address | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.to, influxdb_legacy_ready_timeout,
       influxdb_legacy_ca_path) }}"

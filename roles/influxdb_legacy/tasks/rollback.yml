@@ -2,6 +2,18 @@
 - name: Read the original configuration
   ansible.builtin.include_tasks: read_original_config.yml
 
+- name: Prepare the rollback of a finished upgrade
+  when: influxdb_legacy_node.resume is none and not fleet_failure
+  block:
+    - name: Record the service
+      ansible.builtin.include_tasks: service.yml
+      vars:
+        influxdb_legacy_service_state: recorded
+      when: influxdb_legacy_node.server is not none
+
+    - name: Mark the change as unfinished
+      ansible.builtin.include_tasks: mark.yml
+
 - name: Record the start of the downtime
   ansible.builtin.set_fact:
     influxdb_legacy_stopped: "{{ now().timestamp() }}"
@@ -49,6 +61,11 @@
 
 - name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
+
+- name: Compare the service with the baseline
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_legacy_service_state: compared
 
 - name: Remove the upgrade marker and the verification record
   ansible.builtin.file:

@@ -11,7 +11,8 @@
     package: "{{ fleet_new_package | dbfleet.upgrade.fleet('swap_package') }}"
     rollback_package: "{{ (fleet_old_package | dbfleet.upgrade.fleet('swap_package')) if fleet_old_package else omit }}"
     displaced: "{{ fleet_displaced_packages }}"
-    files: "{{ [{'src': influxdb_legacy_staged_config, 'dest': influxdb_legacy_config_path}] if influxdb_legacy_migrates | bool else [] }}"
+    files: "{{ [__influxdb_legacy_temporary] if influxdb_legacy_migrates | bool else [] }}"
+    preserve: "{{ [] if influxdb_legacy_migrates | bool else [influxdb_legacy_config_path] }}"
     keep: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('kept_paths', fleet_plan_node.path, influxdb_legacy_backup) }}"
     put_back: always
     stop_first: true
@@ -25,6 +26,12 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_legacy_swap
   vars:
+    # The backup's copy comes back later, so it must be the current file.
+    __influxdb_legacy_temporary:
+      src: "{{ influxdb_legacy_staged_config }}"
+      dest: "{{ influxdb_legacy_config_path }}"
+      replaces: "{{ '' if influxdb_legacy_closed | bool
+        else __influxdb_legacy_copies.files | selectattr('path', 'eq', influxdb_legacy_config_path) | map(attribute='sha256') | join }}"
     __influxdb_legacy_quiet: {host: "{{ influxdb_legacy_own_address.host }}", port: "{{ influxdb_legacy_quiet_port }}", ssl: false}
     __influxdb_legacy_new: "{{ __influxdb_legacy_quiet if influxdb_legacy_migrates | bool else influxdb_legacy_own_address }}"
 

@@ -10,11 +10,8 @@
 - name: Read the original configuration
   ansible.builtin.include_tasks: read_original_config.yml
 
-# Written before anything is stopped, so that the next run knows why the node is down.
-- name: Write the upgrade marker
-  dbfleet.upgrade.node_note:
-    path: "{{ influxdb_legacy_note }}"
-    content: "{{ {'id': fleet_plan_node.backup_id, 'source': fleet_plan_node.from, 'target': fleet_plan_node.to} | to_json }}"
+- name: Mark the change as unfinished
+  ansible.builtin.include_tasks: mark.yml
 
 - name: Enable rollback
   ansible.builtin.set_fact:

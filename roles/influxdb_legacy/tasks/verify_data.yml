@@ -10,6 +10,23 @@
 - name: Compare the data with the baseline
   ansible.builtin.include_tasks: compare.yml
 
+- name: Compare the service with the baseline
+  ansible.builtin.include_tasks: service.yml
+  vars:
+    influxdb_legacy_service_state: compared
+
+- name: Record the completed step
+  ansible.builtin.set_fact:
+    fleet_steps: "{{ fleet_steps + ['service compared'] }}"
+
+- name: Require the same service on all members
+  ansible.builtin.include_role:
+    name: dbfleet.upgrade.fleet
+    tasks_from: together
+    rolespec_validate: false
+  vars:
+    fleet_step: service compared
+
 - name: Store the verification record
   dbfleet.upgrade.node_note:
     path: "{{ influxdb_legacy_backup_dir }}/proved.json"

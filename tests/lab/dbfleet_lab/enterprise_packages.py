@@ -22,7 +22,13 @@ RELEASES = {"1.1.2": "1.8.10-c1.1.2", "1.2.0": "1.8.11-c1.2.0", "1.1.5": "1.1.5-
 BAD = "1.2.0"
 """This version also has a package that does not start, in bad/."""
 ENGINE = Engine("1.8.10")
-PYTHON = "#!/usr/bin/python3 -B\n"
+PYTHON = """#!/bin/sh
+''':'
+[ "$1" = config ] && exec /usr/bin/python3 - "$@" < "$0"
+exec /usr/bin/python3 "$0" "$@"
+'''
+"""
+"""Starts a script like a binary: it is found by its name, and `config` runs below a directory that its user cannot traverse."""
 RPM_SCRIPTS = {"post": Path("postinst"), "posttrans": Path("postinst")}
 
 

@@ -26,6 +26,8 @@ KEEPALIVED = "/etc/keepalived/keepalived.conf"
 STATISTICS = ("haproxy_stat", "lab-stats-pw")
 # The capabilities that keepalived needs for the virtual address and VRRP.
 VRRP = ("NET_ADMIN", "NET_RAW")
+# As on a real host, root can list the sockets of a worker that has dropped its privileges.
+INSPECT = "SYS_PTRACE"
 HIGHEST_PRIORITY = 101
 # HAProxy's dependencies and companion packages on rpm nodes.
 BESIDE_RPM = ("keepalived", "libopentracing-c-wrapper0")
@@ -118,7 +120,7 @@ class HAProxy(Product):
                 cluster="balancers",
                 product=self.name,
                 domain=f"{spec.name}.test",
-                capabilities=VRRP if spec.balancers > 1 else (),
+                capabilities=(INSPECT, *VRRP) if spec.balancers > 1 else (INSPECT,),
                 needs=BESIDE_RPM if has_rpm else (),
             )
             for number in range(1, spec.balancers + 1)

@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     read_note,
     recovery,
     swap_id,
-    unfinished,
+    unverified,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
@@ -50,7 +50,7 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid
     version is that before an unfinished change, or else the running one, or else the package's.
     """
     out = read_note(mark)
-    resume = unfinished(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
+    resume = unverified(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
     packaged = info["package"].get("upstream") or ""
     return {
         **info,
@@ -116,4 +116,5 @@ def summary(node: LbNode, package: Facts, cluster: str, rank: int, product: str)
         "rank": -1 if node["resume"] or node["mark"] else rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
         "disk_needed": 0 if node["resume"] else 2 * size,
+        "stages_rollback": product == "haproxy",
     }

@@ -186,11 +186,18 @@ class Data:
                 seen[request.client] += 1
         if request.page == "/write" or CHANGES.match(question):
             return self.replicate(request)
-        return (
-            Response.of({"results": [{"error": "broken pipe"}]})
-            if self.fails_in_mixed_cluster()
-            else self.engine(request)
-        )
+        return self.query(request, question)
+
+    def query(self, request: Request, question: str) -> Response:
+        """Answer a query from the engine. Its diagnostics lose their settings, which are not those of the node."""
+        if self.fails_in_mixed_cluster():
+            return Response.of({"results": [{"error": "broken pipe"}]})
+        answer = self.engine(request)
+        if question != "SHOW DIAGNOSTICS" or answer.status != 200:
+            return answer
+        series = json.loads(answer.body)["results"][0]["series"]
+        own = [one for one in series if not one["name"].startswith("config")]
+        return Response.of({"results": [{"statement_id": 0, "series": own}]})
 
     def watch(self, seconds: float) -> Response:
         """Report the clients that write during the requested interval."""

@@ -33,6 +33,12 @@ class Settings:
         """Return a setting. Top-level settings have an empty section name."""
         return self._found.get((section, key), default)
 
+    def __str__(self) -> str:
+        """Return the settings as the command `config` prints them, but without defaults."""
+        return "\n".join(
+            f'{f"[{section}]" if section else ""}\n{key} = "{value}"' for (section, key), value in self._found.items()
+        )
+
     @property
     def hostname(self) -> str:
         """The hostname that other nodes use."""
@@ -45,11 +51,15 @@ def port(bind: str) -> int:
 
 
 def config_path(arguments: Sequence[str], version: str) -> str:
-    """Return the configuration path from the command line. For `version`, print the version and exit."""
+    """Return the configuration path from the command line. For `version` and `config`, print and exit."""
     if arguments[:1] == ["version"]:
         print(f"InfluxDB v{version} (git: lab)")
         sys.exit(0)
-    return arguments[arguments.index("-config") + 1]
+    path = arguments[arguments.index("-config") + 1]
+    if arguments[0] == "config":
+        print(Settings(path))
+        sys.exit(0)
+    return path
 
 
 def repeat(work: Callable[[], None], pause: float) -> None:

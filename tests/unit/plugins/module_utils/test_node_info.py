@@ -9,6 +9,7 @@ __metaclass__ = type
 import base64
 import fcntl
 import hashlib
+import json
 import os
 
 import pytest
@@ -304,7 +305,15 @@ def test_processes_of_a_service(tmp_path, pid, cgroup, mine):
 
 def test_state_of_a_node_never_touched(tmp_path):
     expected = dict(dict.fromkeys(["lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
-    assert run_state.state(str(tmp_path / "none")) == expected
+    assert run_state.state(str(tmp_path / "none")) == dict(expected, service_unverified=False)
+
+
+@pytest.mark.parametrize(("verified", "recorded", "expected"), [(False, 90, True), (True, 90, False), (False, 110, False)])
+def test_a_service_is_unverified_from_the_swap_until_its_comparison_passes(tmp_path, verified, recorded, expected):
+    put(tmp_path, "swap.json", '{"id": "s1", "finished": true}')
+    os.utime(str(tmp_path / "swap.json"), (100, 100))
+    put(tmp_path, "backup/s1/service.json", json.dumps({"verified": verified, "observation": {"time": recorded}}))
+    assert run_state.state(str(tmp_path))["service_unverified"] is expected
 
 
 def test_state_reports_what_is_there(tmp_path):
@@ -326,6 +335,7 @@ def test_state_reports_what_is_there(tmp_path):
         "journal": {"entries": 2, "last": {"n": 2}},
         "backups": ["b1", "b2"],
         "unproved": [],
+        "service_unverified": False,
     }
 
 

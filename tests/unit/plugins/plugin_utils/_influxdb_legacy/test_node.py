@@ -288,7 +288,9 @@ def test_the_swap_asks_the_same_address(place: dict[str, Any], ca_path: str, url
 
 def test_the_quiet_configuration_is_that_of_the_server_on_another_port() -> None:
     quiet = influxdb_legacy.quiet_config(slurped(CONFIG), PATH, 18086)
-    assert quiet == CONFIG.replace("port = 8086", "port = 18086")
+    assert quiet == influxdb_legacy.TEMPORARY + CONFIG.replace("port = 8086", "port = 18086")
+    assert influxdb_legacy.quiet_config(slurped(quiet), PATH, 18086) == quiet
+    assert influxdb_legacy.address(slurped(quiet), PATH, "")["temporary"]
     assert influxdb_legacy.address(slurped(quiet), PATH, "")["port"] == 18086
 
 
@@ -780,6 +782,56 @@ def test_points_that_the_rollback_loses_have_to_be_accepted(since: dict[str, Any
 @pytest.mark.parametrize("changes", [{"first": False}, {"copied": {}}, {"closed": True}])
 def test_points_are_reported_once_and_only_where_clients_were_let_in(changes: dict[str, Any]) -> None:
     assert lost(since=counted(5), **changes) == []
+
+
+def test_a_rollback_that_was_interrupted_after_the_start_loses_nothing_more() -> None:
+    seen = {"first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(5)}
+    assert legacy_rollback.lost_on_the_way_back(known(note=NOTE), NOTE, seen) == []
+
+
+def test_a_rollback_names_the_users_that_return_and_those_that_are_lost() -> None:
+    metadata = {**METADATA, "cluster_admins": ["root", "former"], "users": {}}
+    before = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
+    warning, blocker = lost(before=before)
+    assert ids([warning, blocker]) == [("users-restored", "warning"), ("access-users", "blocker")]
+    assert '"paul"' in warning["message"] and '"former"' in blocker["message"]
+
+
+def test_a_rollback_needs_the_data_where_it_was() -> None:
+    assert lost(config=slurped(CONFIG + "# a comment")) == []
+    assert ids(lost(config=slurped(CONFIG.replace(f"{DATA}/wal", "/old/wal")))) == [("data-moved", "error")]
+
+
+@pytest.mark.parametrize(("staged", "expected"), [("a", []), ("b", [("config-temporary", "error")]), (None, [])])
+def test_an_edit_of_the_temporary_configuration_is_not_overwritten(staged: str | None, expected: list[Any]) -> None:
+    files = [{"stat": {"exists": bool(checksum), "checksum": checksum, "path": "/x"}} for checksum in ("a", staged)]
+    assert ids(legacy_rollback.absent(later(), {}, files)) == expected
+
+
+@pytest.mark.parametrize(
+    ("plugin", "settings", "change", "expected"),
+    [
+        ("udp", "enabled = true", NOTE, []),
+        ("udp", "enabled = false", NOTE, ["UDP port 4444: closed -> 0.0.0.0"]),
+        ("udp", "enabled = false", LATER, []),
+        ("collectd", "enabled = true", LATER, ["UDP port 4444: 0.0.0.0 -> closed"]),
+        ("graphite", "enabled = true", LATER, []),
+        ("graphite", 'enabled = true\naddress = "127.0.0.1"', LATER, ["TCP port 4444: 127.0.0.1 -> 0.0.0.0"]),
+    ],
+)
+def test_inputs_that_the_old_version_opens_differently(
+    plugin: str, settings: str, change: dict[str, str], expected: list[str]
+) -> None:
+    node = later(config=f'{CONFIG}[input_plugins.{plugin}]\nport = 4444\ndatabase = "metrics"\n{settings}\n')
+    seen = {"first": False, "copied": COPIES, "closed": False, "old_shards": 2}
+    found = legacy_rollback.lost_on_the_way_back(node, change, seen)
+    assert [one["message"].partition(": ")[2] for one in found] == expected
+
+
+def test_a_disabled_udp_input_that_0_7_serves_is_named_before_the_upgrade() -> None:
+    node = known(config=f'{CONFIG}[[input_plugins.udp_servers]]\nport = 4444\ndatabase = "metrics"\n')
+    requested = {"name": "db1", "given": {}, "pause": "0s", "forks": 5, "room": df(ROOM), "now": 0, "way_back": {}}
+    assert ("service-changed", "blocker") in ids(legacy_preflight.preflight(node, "0.8.3", requested))
 
 
 def kept_shards(*paths: str, existed: bool = True) -> dict[str, Any]:
