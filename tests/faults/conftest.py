@@ -79,7 +79,12 @@ class Run:
     reports: Path
 
     def wait(self) -> Run:
-        self.process.wait(PATIENCE)
+        """Wait for the end. A run that hangs is killed, so that it does not outlive its nodes."""
+        try:
+            self.process.wait(PATIENCE)
+        except subprocess.TimeoutExpired:
+            self.kill()
+            raise
         return self
 
     def kill(self) -> None:

@@ -51,7 +51,7 @@ class CouchDB(Product):
         self._client().put(DATABASE, "_design/values", body={"views": {"all": view}})
 
     def variables(self) -> dict[str, Any]:
-        return {"cloudant_db_admin_password": self.model.login[1], "cloudant_db_ready_timeout": 120}
+        return {"cloudant_db_admin_password": self.model.login[1]}
 
     def version(self, host: Host) -> str:
         return self._node(host).version()

@@ -41,6 +41,8 @@ def _wait(run: Run, condition: Callable[[], bool]) -> bool:
     while run.process.poll() is None:
         if condition():
             return True
-        assert time.monotonic() < end, f"the run hangs: {run.output}"
+        if time.monotonic() > end:
+            run.kill()
+            raise TimeoutError(f"the run hangs: {run.output}")
         time.sleep(0.02)
     return False
