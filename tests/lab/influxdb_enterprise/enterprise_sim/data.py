@@ -9,6 +9,7 @@ Each data node stores all data. Writes are forwarded to the others, or queued fo
 from __future__ import annotations
 
 import base64
+import gzip
 import io
 import json
 import os
@@ -195,7 +196,8 @@ class Data:
         answer = self.engine(request)
         if question != "SHOW DIAGNOSTICS" or answer.status != 200:
             return answer
-        series = json.loads(answer.body)["results"][0]["series"]
+        body = gzip.decompress(answer.body) if "Content-Encoding" in answer.headers else answer.body
+        series = json.loads(body)["results"][0]["series"]
         own = [one for one in series if not one["name"].startswith("config")]
         return Response.of({"results": [{"statement_id": 0, "series": own}]})
 
