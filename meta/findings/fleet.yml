@@ -126,7 +126,7 @@ peer-unhealthy:
 restart-differs:
   severity: blocker
   meaning: A restart would change the service's user, configuration, environment or limits, or pick up a file that was modified since the start.
-  action: Restart the service at a convenient time, check it, and run again.
+  action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
 restart-prevented:
   severity: error
   meaning: The service runs but cannot be restarted, because its unit is masked or its binary is missing.

@@ -131,9 +131,12 @@ def _arguments(shown, then, args, exe):
 
 def _variables(then, now):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """Compare the environment if it is readable. Only names are reported, because values may be secret."""
+    """Compare the environment if it is readable. Values may be secret, so only those of switches are reported."""
     changed = [name for name in sorted(then) if now and now.get(name, "") != then[name]]
-    return ["{0} would change".format(", ".join(changed))] if changed else []
+    switches = [name for name in changed if then[name].lower() in ("true", "false")]
+    others = [name for name in changed if name not in switches]
+    found = ["{0} would become {1}".format(name, then[name]) for name in switches]
+    return found + (["{0} would change".format(", ".join(others))] if others else [])
 
 
 def _limit(wanted, limits):

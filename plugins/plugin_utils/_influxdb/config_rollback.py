@@ -148,7 +148,9 @@ class _Carrier:
             remedy = "check that you do not depend on them, then remove them or add config-rollback to fleet_accept"
             yield finding("config-rollback", "blocker", message, remedy)
         if self.edits:
-            message = f"These settings were changed since the upgrade, and stay in effect: {', '.join(self.edits)}"
+            message = (
+                f"These settings were changed in the file since the upgrade, and are kept: {', '.join(self.edits)}"
+            )
             yield finding("config-carried", "info", message, "check that you still want them")
 
 

@@ -68,8 +68,9 @@ def of_restart(service: Facts) -> list[Finding]:
     differs = finding(
         "restart-differs",
         "blocker",
-        f"The service {service['name']} would restart with different settings: {'; '.join(found['differs'])}",
-        "restart it at a convenient time, check that it serves the same data, and run again",
+        f"A restart of {service['name']} would apply changes made since its start: {'; '.join(found['differs'])}",
+        "review them, and undo any that you do not want; then restart the service and check it, or add restart-differs to"
+        " fleet_accept to let this run apply them",
     )
     return [
         one for one, why in ((prevented, found["prevented"]), (differs, found["differs"])) if why and service["active"]

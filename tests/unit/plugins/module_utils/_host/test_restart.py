@@ -96,7 +96,7 @@ def test_environment_files_are_read_as_systemd_does(proc):
     proc.put("7/environ", "INFLUXD_OPTS=-pidfile /run/i.pid\0INFLUXDB_HTTP_AUTH_ENABLED=true\0")
     assert proc.differs(files=[opts]) == []
     proc.put("7/environ", "INFLUXD_OPTS=-pidfile /run/i.pid\0")
-    assert proc.differs(files=[opts]) == ["INFLUXDB_HTTP_AUTH_ENABLED would change"]
+    assert proc.differs(files=[opts]) == ["INFLUXDB_HTTP_AUTH_ENABLED would become true"]
 
 
 def test_a_configuration_that_was_changed_since_the_start(proc):
