@@ -252,7 +252,7 @@ def outages(node: NodeReport) -> list[tuple[float, float]]:
     swap = node["swap"] or {"steps": [], "downtime": None}
     steps = [step for step in swap["steps"] if step["started"] is not None and step["status"] != "skipped"]
     down = swap["downtime"] if swap["downtime"] is not None else node["downtime"]
-    stops = [index for index, step in enumerate(steps) if (step["name"] or "").startswith("stop")]
+    stops = [index for index, step in enumerate(steps) if (step["name"] or "").startswith(("stop", "undo_stop"))]
     if len(stops) > 1:
         lasts = [*(index - 1 for index in stops[1:]), len(steps) - 1]
         return [

@@ -112,6 +112,7 @@ def test_a_run_of_no_length_has_a_scale() -> None:
     ("steps", "downtime", "expected"),
     [
         ([("stop", 10, 1), ("start", 11, 1)], 1.5, [(10.0, 1.5)]),
+        ([("undo_stop", 10, 1), ("undo_ready", 11, 1), ("undo_stay", 12, 3)], 1.5, [(10.0, 1.5)]),
         ([("install", 10, 5)], 2.0, [(13.0, 2.0)]),
         ([("stop", 10, 1), ("ready", 11, 2), ("stop", 20, 1), ("ready", 21, 3)], 7.0, [(10.0, 3.0), (20.0, 4.0)]),
         ([("stop", 10, 1)], None, []),
