@@ -95,3 +95,8 @@ def test_what_can_no_longer_be_observed_does_not_pass():
     assert (result["compared"], result["not_compared"]) == (["jobs"], ["settings"])
     assert "settings; the file is unreadable" in result["objection"]
     assert verdict(before, after, accept="verification-partial")["objection"] == ""
+
+
+def test_the_digest_of_a_secret_is_not_shown():
+    difference = rule.Difference("settings", "[http] shared-secret", rule.SECRET + "1a2b", rule.SECRET + "3c4d")
+    assert rule.describe(difference) == "[http] shared-secret: *** -> ***"

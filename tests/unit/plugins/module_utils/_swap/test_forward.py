@@ -1559,6 +1559,17 @@ class TestKilled(object):
         result = swap(host)
         assert result["downtime"] > 0 and "resumed after" in result["notes"][0]
 
+    def test_a_measured_downtime_survives_a_kill(self, host):
+        def killed(_seconds):
+            raise Killed()
+
+        sleep, host.sleep = host.sleep, killed
+        host.stop = lambda stop=host.stop: (stop(), sleep(90))
+        assert killed_swap(host, None)
+        host.sleep = sleep
+        result = swap(host)
+        assert (result["downtime"], result["notes"][-1]) == (90, "resumed after an interruption in step stay")
+
     def test_a_downtime_that_nobody_measured_is_not_reported(self, host):
         at = 0
         while "started" not in host.calls:
