@@ -55,17 +55,20 @@ class Product(ABC):
         """Return the variables that an operator passes to every playbook."""
 
     @abstractmethod
-    def version(self, host: Host) -> str: ...
+    def version(self, host: Host) -> str:
+        """Return the version that the host serves."""
 
     @abstractmethod
     def write(self, values: Mapping[int, int | None]) -> None:
         """Write values; None deletes. Raise an exception unless the server acknowledges all."""
 
     @abstractmethod
-    def read(self, host: Host) -> dict[int, int]: ...
+    def read(self, host: Host) -> dict[int, int]:
+        """Return the values that the host serves."""
 
     @abstractmethod
-    def configure(self, host: Host, place: str, setting: Setting, value: str) -> None: ...
+    def configure(self, host: Host, place: str, setting: Setting, value: str) -> None:
+        """Change a setting in a file, the environment or the API."""
 
     @abstractmethod
     def set_password(self, user: str, password: str, is_admin: bool) -> None:
