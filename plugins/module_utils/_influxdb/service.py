@@ -30,7 +30,7 @@ def observe(client, databases):
     is_off = queries and any(row["_name"] == "config-cqs" and row.get("enabled") is False for row in client.query(u"SHOW DIAGNOSTICS"))
     for database, query in queries:
         error = client.parse_error(to_text(query["query"]))
-        name = 'continuous query "{0}" on "{1}"'.format(to_native(query["name"]), to_native(database))
+        name = settings.query_name(query["name"], database)
         jobs[name] = "does not parse: " + error if error else "disabled: [continuous_queries] enabled is false" if is_off else rule.RUNS
     return {
         "anonymous": {name: rule.REFUSED if value else rule.ALLOWED for name, value in refused.items()},

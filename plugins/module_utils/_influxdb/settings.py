@@ -146,3 +146,9 @@ def access(settings):
         PROFILE: is_on("auth-enabled", "pprof-auth-enabled") or settings.get("[http] pprof-enabled") == "false",
     }
     return {name: rule.REFUSED if value else rule.ALLOWED for name, value in refused.items()}
+
+
+def query_name(name, database):
+    # type: (str, str) -> str
+    """Return the name of a continuous query in an observation."""
+    return 'continuous query "{0}" on "{1}"'.format(to_native(name), to_native(database))

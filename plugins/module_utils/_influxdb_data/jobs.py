@@ -12,6 +12,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import query_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY, QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import RUNS
 
@@ -30,7 +31,7 @@ def continuous_queries(api):
     # type: (Any) -> Dict[str, str]
     """Return the stored text of each continuous query by its name in messages."""
     rows = api.query(u"SHOW CONTINUOUS QUERIES")
-    return {to_native(u'continuous query "{0}" on "{1}"'.format(row["name"], row["_name"])): row["query"] for row in rows}
+    return {query_name(row["name"], row["_name"]): row["query"] for row in rows}
 
 
 def parse_error(api, text):
