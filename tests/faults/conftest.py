@@ -136,13 +136,13 @@ class Fleet:
         return self.hosts[node]["ansible_host"]
 
     def start(self, *options: str, playbook: str = "", **extra: Any) -> Run:
-        """Start a playbook, by default an upgrade to the default target version."""
+        """Start a playbook, by default an upgrade to the default target version. As in the manual, a rollback has no target."""
         self.count += 1
         reports = self.folder / f"reports-{self.count}"
         version, package = self.release
+        target = {"fleet_target_version": version, "fleet_package": {"file": str(packages() / package)}}
         settings = {
-            "fleet_target_version": version,
-            "fleet_package": {"file": str(packages() / package)},
+            **({} if playbook in ("rollback", "recover") else target),
             "fleet_report_dir": str(reports),
             "fleet_cache_dir": str(self.folder / "cache"),
             **self.variables,

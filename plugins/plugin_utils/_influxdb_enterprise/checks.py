@@ -42,15 +42,21 @@ NEEDS_SECRET = (1, 6, 4)
 
 
 def preflight(
-    node: EnterpriseNode, target: str, cluster: Facts, handoff: Facts, hosts: Sequence[EnterpriseNode], package: Facts
+    node: EnterpriseNode,
+    target: str,
+    cluster: Facts,
+    handoff: Facts,
+    hosts: Sequence[EnterpriseNode],
+    package: Facts,
+    direction: str = "upgrade",
 ) -> list[Finding]:
     """Return a node's findings, except those of the package manager.
 
     cluster and handoff are the results of influxdb_cluster_info and influxdb_hinted_handoff_info, failed or not. hosts are the cluster's
-    nodes and peers, including this one. package is the new package, or {}.
+    nodes and peers, including this one. package is the new package, or {}. Only an upgrade has a target and a package.
     """
-    resume = node["resume"]
-    if resume and not same(resume["target"], target):
+    resume, is_upgrade = node["resume"], direction == "upgrade"
+    if is_upgrade and resume and not same(resume["target"], target):
         return [
             finding(
                 "swap-unfinished",
@@ -60,11 +66,9 @@ def preflight(
             )
         ]
     interrupted = [one for one in hosts if one["resume"]]
-    found = (
-        []
-        if resume
-        else [*_check_service(node["service"]), *_check_secret(node, target), *_check_package(node, package)]
-    )
+    found = [] if resume else _check_service(node["service"])
+    if is_upgrade and not resume:
+        found += [*_check_secret(node, target), *_check_package(node, package)]
     if "problems" not in cluster:
         advice = "undo the interrupted change with the playbook dbfleet.upgrade.recover" if interrupted else ""
         return [*found, refused("cluster-unchecked", cluster, advice)]

@@ -21,7 +21,8 @@
 - name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('preflight', fleet_target_version, __cloudant_db_cluster,
-      __cloudant_db_excused, __cloudant_db_balancers.results) + __cloudant_db_config.findings | default([]) }}"
+      __cloudant_db_excused, __cloudant_db_balancers.results, hostvars['localhost'].fleet_run.direction)
+      + __cloudant_db_config.findings | default([]) }}"
   vars:
     __cloudant_db_excused: "{{ cloudant_db_node | dbfleet.upgrade.cloudant_db('excused', hostvars) }}"
   # Recovery must not be blocked by the state of other nodes.

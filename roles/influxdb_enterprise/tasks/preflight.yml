@@ -9,7 +9,7 @@
     - name: Record the findings
       ansible.builtin.set_fact:
         fleet_findings: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('preflight', fleet_target_version,
-          __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, fleet_packages.new)
+          __influxdb_enterprise_cluster, __influxdb_enterprise_handoff, influxdb_enterprise_members, fleet_packages.new, __influxdb_enterprise_direction)
           + influxdb_enterprise_peer_findings
           + (influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('against_the_way_back')
           if __influxdb_enterprise_direction == 'rollback' else []) }}"

@@ -17,7 +17,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import s
 
 
 def preflight(
-    node: DbNode, target: str, cluster: Facts, excused: Sequence[str], balancers: Sequence[Facts]
+    node: DbNode,
+    target: str,
+    cluster: Facts,
+    excused: Sequence[str],
+    balancers: Sequence[Facts],
+    direction: str = "upgrade",
 ) -> list[Finding]:
     """Return the findings for a node.
 
@@ -25,7 +30,7 @@ def preflight(
     of nodes whose interrupted change this run resumes.
     """
     found = _service_findings(node) + _product_findings(node)
-    if node["resume"] and not same(node["resume"]["to"], target):
+    if direction == "upgrade" and node["resume"] and not same(node["resume"]["to"], target):
         found.append(_other_target(node["resume"]))
     if not node["resume"] and not node["server"]:
         found.append(_api_unreachable(node))

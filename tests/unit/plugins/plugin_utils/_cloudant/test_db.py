@@ -224,6 +224,11 @@ def test_blockers_are_found(one: dict[str, Any], changes: dict[str, Any], expect
     assert found(one, **changes) == [expected]
 
 
+@pytest.mark.parametrize("target", ["", "3.4.2"])
+def test_an_interrupted_change_is_rolled_back_whatever_the_target_version(target: str) -> None:
+    assert found(node(note=NOTE), target=target, direction="rollback") == []
+
+
 def test_only_a_node_being_resumed_may_be_down() -> None:
     excused = ["couchdb@10.0.0.1"]
     for id_ in ("in-maintenance", "member-down", "shard-copies-missing"):

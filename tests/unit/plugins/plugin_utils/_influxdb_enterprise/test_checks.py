@@ -47,9 +47,10 @@ def found(
     handoff: dict[str, Any] | None = None,
     target: str = "1.2.0",
     package: str = "influxdb-data",
+    direction: str = "upgrade",
 ) -> list[tuple[str, str]]:
     hosts = [node(META), one] if one["member"] != META else [one, node(DATA)]
-    told = checks.preflight(one, target, there, handoff or DRAINED, hosts, {"name": package})
+    told = checks.preflight(one, target, there, handoff or DRAINED, hosts, {"name": package}, direction)
     assert all(finding["remedy"] for finding in told)
     return [(finding["id"], finding["severity"]) for finding in told]
 
@@ -132,6 +133,12 @@ def test_a_change_that_was_interrupted_resumes_while_its_node_is_down() -> None:
     assert found(cut_off, away, KEPT) == [("shard-copy-single", "blocker")]
     assert found(cut_off, cluster("meta-unreached"), KEPT) == [("meta-unreached", "error")]
     assert found(cut_off, cluster(), target="1.2.1") == [("swap-unfinished", "error")]
+
+
+def test_a_rollback_needs_no_target_version_and_ignores_the_package() -> None:
+    resume = {"id": "influxdb_cluster-1.1.2-1.2.0", "source": "1.1.2", "target": "1.2.0"}
+    assert found(node(DATA, resume=resume), cluster(), target="", direction="rollback") == []
+    assert found(node(DATA), cluster(), target="", package="influxdb-meta", direction="rollback") == []
 
 
 def test_a_package_for_the_other_kind_of_node_is_refused() -> None:
