@@ -17,6 +17,10 @@ access-network:
   severity: blocker
   meaning: The change opens a port, or binds one to more addresses.
   action: Set the bind address in the configuration, or accept the finding.
+access-privileges:
+  severity: blocker
+  meaning: A rollback restores InfluxDB privileges that have since been revoked.
+  action: Accept the finding, and revoke them again afterwards.
 access-unencrypted:
   severity: blocker
   meaning: A port uses TLS before the change and not after it.
@@ -55,8 +59,8 @@ jobs-stopped:
   action: Recreate it in a form that the version accepts, remove it, or accept the finding.
 logins-lost:
   severity: blocker
-  meaning: The version that is to run cannot read the stored password hashes of some users.
-  action: Set these passwords again in a format that it reads, or accept the finding.
+  meaning: The version that is to run cannot read the stored password hashes of some users, or a restored snapshot lacks their current passwords.
+  action: Set these passwords again in a format that it reads; or accept the finding, and set them afterwards.
 machine-twice:
   severity: error
   meaning: Two inventory names refer to one machine, which would be changed twice at once.

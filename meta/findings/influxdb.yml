@@ -1,6 +1,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+admin-missing:
+  severity: error
+  meaning: A rollback restores metadata without an administrator, and the server requires a login.
+  action: Disable authentication for the rollback, behind a firewall. After a join, a server without users gets `influxdb_admin_user` instead.
 api-credentials:
   severity: error
   meaning: The login failed, or the user is not an administrator.

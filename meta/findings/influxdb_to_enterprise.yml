@@ -1,12 +1,4 @@
 ---
-access-privileges:
-  severity: blocker
-  meaning: "Rollback of a join: users get back privileges that were revoked in the cluster."
-  action: "Accept the finding, and revoke them on the server."
-admin-missing:
-  severity: error
-  meaning: "Rollback of a join: the server will require a login, and has no administrator."
-  action: "Set `influxdb_admin_user` and `influxdb_admin_password`; the rollback creates that user."
 auth-differs:
   severity: blocker
   meaning: "Join: `[http] auth-enabled` differs from the cluster's. Without it, the new node would serve all of the cluster's data to anyone."

@@ -54,6 +54,13 @@ restore_problem:
   description: With O(check_restore), why the snapshot cannot be restored. Otherwise empty.
   returned: success
   type: str
+users:
+  description:
+    - With O(check_restore), the keys C(snapshot) and C(current) hold the C(users), C(databases) and C(password_digests) of that metadata,
+      as M(dbfleet.upgrade.influxdb_metastore_info) returns them. Databases have only their name.
+    - A key is missing if its F(meta.db) cannot be read.
+  returned: success
+  type: dict
 next:
   description: The snapshot that would be taken now.
   returned: success
@@ -91,6 +98,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, placement, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
@@ -103,6 +111,21 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = dict(DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False})
 
 
+def read_users(meta_dirs):
+    # type: (Dict[str, str]) -> Dict[str, Any]
+    """Damaged metadata may be the reason for the restore."""
+    found = {}
+    for side, directory in meta_dirs.items():
+        path = os.path.join(directory, "meta.db")
+        try:
+            stored = parser.load(path)
+        except FleetError:
+            continue
+        databases = [{"name": one["name"]} for one in stored["databases"]]
+        found[side] = {"users": stored["users"], "databases": databases, "password_digests": parser.password_digests(path)}
+    return found
+
+
 def describe(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     dirs, backup_dir = snapshot.directories(params), os_path(params["backup_dir"])
@@ -111,11 +134,13 @@ def describe(params):
         restore.refuse_undo()
     except FleetError as error:
         problem = str(error)
+    is_due = restore.is_requested and restore.needs_undo()
     return {
         "changed": False,
         "taken": restore.source.taken() if restore.source else "",
         "in_use": any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots")),
         "restore_problem": problem,
+        "users": read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]}) if is_due else {},
         "next": placement.plan(dirs, backup_dir),
     }
 

@@ -177,12 +177,13 @@ echo INFLUXDB_DATA_MAX_VALUES_PER_TAG=55 >> /etc/default/influxdb; systemctl res
 
 
 def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., Any]) -> None:
-    """The server had no authentication and no administrator."""
+    """The server had no authentication and no users."""
     server = simulated(fleet, "debian12")
     prepare(server)
     add_names(server)
     server.accepted = ()
-    Influx(server.address("old1")).query("DROP USER admin")
+    for user in ("admin", "reader", "writer", '"we ird"'):
+        Influx(server.address("old1")).query(f"DROP USER {user}")
     joined = server.move(fleet_accept=["access-network"])
     verified(joined)
     assert "listeners" in joined.nodes["old1"]["service"]["compared"]

@@ -43,6 +43,23 @@ def test_authentication_stays_on_in_a_rollback(fleet, source):
     assert "anonymous" in back.nodes["influx1"]["service"]["compared"]
 
 
+def test_a_restored_snapshot_does_not_change_access_unasked(fleet):
+    one = fleet()
+    assert one.run().code == 0
+    for statement in ("CREATE USER boss WITH PASSWORD 'boss-password' WITH ALL PRIVILEGES", "DROP USER reader"):
+        one.sh("influx1", f'{QUERY}"q={statement}"')
+    set_http(one, "auth-enabled = true")
+    login = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"}
+
+    refused = roll_back(one, influxdb_rollback_data="snapshot", **login)
+    blockers = {one["id"]: one["message"] for one in refused.report["plan"]["findings"] if one["severity"] == "blocker"}
+    assert "reader (READ on metrics)" in blockers["access-privileges"] and "boss" in blockers["logins-lost"]
+    assert one.version("influx1") == "1.4.3"
+    back = roll_back(one, influxdb_rollback_data="snapshot", fleet_accept=list(blockers), **login)
+    assert back.code == 0, back.text
+    assert one.sh("influx1", QUERY + "'q=SHOW DATABASES'") == "401"
+
+
 def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(fleet):
     one = fleet()
     assert one.run().code == 0

@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser, stored_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
@@ -96,9 +96,9 @@ def _validated(plan, state_dir):
 
 def _create_first_administrator(known, params):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
-    """If authentication was enabled after the join, the server has no administrator, and would let anyone create one."""
+    """If authentication was enabled after the join, a server without users would let anyone create the administrator."""
     stored = parser.load(os.path.join(known["directories"]["meta_dir"]["path"], "meta.db"))
-    if any(user["admin"] for user in stored_metadata.to_api_metadata(stored)["users"]):
+    if stored["users"]:
         return False
     ready = known["rollback_ready"]
     api = Api(dict(ready, url=ready["url"].rpartition("/")[0], username=None, password=None))

@@ -10,7 +10,7 @@ import re
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys, restored_users
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
@@ -76,8 +76,8 @@ def _is_operators(place: keys.Place, version: str) -> bool:
     return bool(row and parse(version) and row.read_by(release(version)) and place[0] not in ("", "ifql"))
 
 
-def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding]:
-    """Return a finding for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
+def lost_on_the_way_back(before: Facts, now: Facts, source: str, requires_login: bool = False) -> list[Finding]:
+    """Return the findings for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
     old, new = _objects(before), _objects(now)
     digests = before.get("password_digests", {})
     changes = {
@@ -97,7 +97,9 @@ def lost_on_the_way_back(before: Facts, now: Facts, source: str) -> list[Finding
             f"{'. '.join(sentences)}. A rollback to {source} restores the earlier metadata",
             "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
             " New shards are moved beside the data directory (.dbfleet-aside)",
-        )
+        ),
+        *(restored_users.missing_administrator(before) if requires_login else ()),
+        *(restored_users.wider_access(before, now) if requires_login else ()),
     ]
 
 

@@ -127,6 +127,7 @@ def settings(
             "key": lookup.text(("http", "https-private-key"), certificate),
             "ignores_modes": lookup.flag(("http", "https-insecure-certificate"), False),
         },
+        "requires_login": lookup.flag(("http", "auth-enabled"), False),
         "rpc": reached(_rpc_bind(lookup), "bind-address"),
         "meta_dir": lookup.text(("meta", "dir"), keys.PATHS["meta", "dir"]),
         "data_dir": lookup.text(("data", "dir"), keys.PATHS["data", "dir"]),

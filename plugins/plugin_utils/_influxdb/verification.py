@@ -13,6 +13,7 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import restored_users
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity, Verification
@@ -122,7 +123,12 @@ def restore_findings(snapshots: Facts, node: InfluxNode) -> list[Finding]:
         f" change; the current data is moved to {node['settings']['data_dir']}.dbfleet-newer-N, and WAL and metadata likewise"
     )
     remedy = "to get the later points back, export them from there with influx_inspect export -start"
-    return [finding("snapshot-restore", "warning", message, remedy)]
+    found = [finding("snapshot-restore", "warning", message, remedy)]
+    then, now = (snapshots.get("users", {}).get(side) for side in ("snapshot", "current"))
+    if then and node["settings"].get("requires_login"):
+        found += restored_users.missing_administrator(then)
+        found += [*restored_users.wider_access(then, now), *restored_users.lost_logins(then, now)] if now else []
+    return found
 
 
 def stale_baseline(reason: str) -> Finding:

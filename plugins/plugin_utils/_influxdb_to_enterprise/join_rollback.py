@@ -11,11 +11,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import NONE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys, restored_users
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.join_config import masked_diff
@@ -143,40 +141,20 @@ def _setting_findings(carried: Carried, version: str) -> Iterator[Finding]:
 
 def _user_findings(saved: Facts, users: list[Facts] | None, username: str) -> Iterator[Finding]:
     """The server gets the users from before the join. users are the cluster's, or None if no data node responds."""
-    if not any(user["admin"] for user in saved["users"]) and not username:
-        message = "The server will require a login and has no administrator, so anyone could create the first one"
-        yield finding(
-            "admin-missing", "error", message, "set influxdb_admin_user and influxdb_admin_password to create one"
-        )
+    if saved["users"]:
+        yield from restored_users.missing_administrator(saved)
+    elif not username:
+        remedy = "set influxdb_admin_user and influxdb_admin_password to create one"
+        yield from ({**one, "remedy": remedy} for one in restored_users.missing_administrator(saved))
     if users is None:
         return
-    now, databases = {user["name"]: user for user in users}, {one["name"] for one in saved["databases"]}
-    yield from service.blockers(
-        rule.differences(
-            {"administrators": _administrators(users)}, {"administrators": _administrators(saved["users"])}
-        )
-    )
-    regained = [
-        f"{user['name']} ({right} on {database})"
-        for user in saved["users"]
-        if not now.get(user["name"], {}).get("admin")
-        for database, right in sorted(user["grants"].items())
-        if database in databases - {INTERNAL}
-        and right != NONE
-        and now.get(user["name"], {}).get("grants", {}).get(database) not in (right, "ALL PRIVILEGES")
-    ]
-    if regained:
-        message = f"These users get privileges that they do not have in the cluster: {name_list(regained)}"
-        yield finding(
-            "access-privileges", "blocker", message, "add access-privileges to fleet_accept, and revoke them afterwards"
-        )
-    known = {user["name"] for user in saved["users"]} | (set() if _administrators(saved["users"]) else {username})
+    yield from restored_users.wider_access(saved, {"users": users})
+    known = {user["name"] for user in saved["users"]} or {username}
+    databases = {one["name"] for one in saved["databases"]}
     if lost := [
-        name for name, user in now.items() if name not in known and (user["admin"] or databases & set(user["grants"]))
+        user["name"]
+        for user in users
+        if user["name"] not in known and (user["admin"] or databases & set(user["grants"]))
     ]:
         message = f"These users exist only in the cluster, and cannot log in to the server: {name_list(lost)}"
         yield finding("users-since-join", "warning", message, "create them on the server after the rollback")
-
-
-def _administrators(users: list[Facts]) -> dict[str, str]:
-    return {user["name"]: rule.ADMINISTRATOR for user in users if user["admin"]}

@@ -31,10 +31,8 @@
 
     - name: Report the metadata that the rollback loses
       ansible.builtin.set_fact:
-        fleet_findings: "{{ fleet_findings + (__influxdb_before | dbfleet.upgrade.influxdb('lost_on_the_way_back', __influxdb_now, fleet_kept.last.source)) }}"
-      vars:
-        __influxdb_before: "{{ __influxdb_metadata.results[0] }}"
-        __influxdb_now: "{{ __influxdb_metadata.results[1] }}"
+        fleet_findings: "{{ fleet_findings + (__influxdb_metadata.results[0] | dbfleet.upgrade.influxdb('lost_on_the_way_back',
+          __influxdb_metadata.results[1], fleet_kept.last.source, influxdb_node.settings.requires_login)) }}"
 
 # A server that is down does not wait for these checks, and a restored snapshot replaces the data that they read.
 - name: Check the data before a requested rollback

@@ -478,6 +478,13 @@ def test_rollback_data_loss_must_be_accepted(now: dict[str, Any], lost: str | No
     assert bool(found) is bool(lost)
 
 
+def test_a_rollback_to_raft_does_not_restore_access_or_remove_the_only_administrator() -> None:
+    ann, root = {"name": "ann", "admin": False, "grants": {"a": "READ"}}, {"name": "root", "admin": True, "grants": {}}
+    before, now = ({**metadata("a"), "users": [user]} for user in (ann, root))
+    found = influxdb_rollback.lost_on_the_way_back(before, now, "0.11.1", True)
+    assert [one["id"] for one in found] == ["metadata-since", "admin-missing", "access-privileges"]
+
+
 @pytest.mark.parametrize(("seconds", "told"), [(0.244, "0.24 s"), (0.0, "0.00 s"), (None, "an unknown time")])
 def test_unmeasured_downtime_is_labelled(seconds: float | None, told: str) -> None:
     assert node_changes.downtime({"downtime": seconds}) == told

@@ -12,6 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, config_path, settings
 
 DEFAULTS = {
+    "requires_login": False,
     "http": {
         "enabled": True,
         "host": "127.0.0.1",

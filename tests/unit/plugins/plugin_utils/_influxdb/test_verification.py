@@ -78,6 +78,40 @@ def test_a_restore_says_what_it_leaves_out_or_why_it_is_impossible():
     assert (error["id"], error["severity"]) == ("snapshot-unusable", "error")
 
 
+def stored(**users):
+    """Each user is given as password, and then "admin" or a privilege on db."""
+    return {
+        "users": [
+            {"name": name, "admin": right == "admin", "grants": {} if right == "admin" else {"db": right}}
+            for name, (_password, right) in users.items()
+        ],
+        "databases": [{"name": "db"}],
+        "password_digests": {name: password for name, (password, _right) in users.items()},
+    }
+
+
+ROOT = ("1", "admin")
+
+
+@pytest.mark.parametrize(
+    ("then", "now", "expected"),
+    [
+        (stored(root=ROOT, ann=("1", "READ")), stored(root=ROOT, ann=("1", "ALL PRIVILEGES")), {}),
+        (stored(), stored(root=ROOT), {"admin-missing": "anyone could create", "logins-lost": "root (created since)"}),
+        (stored(ann=("1", "READ")), None, {"admin-missing": "refuse every request"}),
+        (stored(root=ROOT), stored(root=("2", "admin")), {"logins-lost": "root (gets the earlier password)"}),
+        (stored(root=ROOT, ann=ROOT), stored(root=ROOT, ann=("1", "READ")), {"access-administrators": "ann"}),
+        (stored(root=ROOT, ann=("1", "WRITE")), stored(root=ROOT), {"access-privileges": "ann (WRITE on db)"}),
+    ],
+)
+def test_a_restore_names_the_changes_to_users_if_logins_matter(then, now, expected):
+    snapshots = {"taken": "", "restore_problem": "", "users": {"snapshot": then, "current": now}}
+    found = verification.restore_findings(snapshots, {"settings": {"data_dir": "/data", "requires_login": True}})[1:]
+    assert [one["id"] for one in found] == list(expected)
+    assert all(expected[one["id"]] in one["message"] for one in found)
+    assert len(verification.restore_findings(snapshots, {"settings": {"data_dir": "/", "requires_login": False}})) == 1
+
+
 def test_the_action_resumes_and_shows_rate_and_time_left():
     calls, lines = [], []
 

@@ -109,9 +109,10 @@ def test_users_that_changed_in_the_cluster_are_named():
     ann, bob, eve = ({"name": name, "admin": False, "grants": {"db": "READ"}} for name in ("ann", "bob", "eve"))
     found = planned(AUTH, saved=[ROOT, ann, bob], users=[ROOT | {"admin": False}, ann, eve])[1]
     assert {id_: text.partition(": ")[2] for id_, text in found.items()} == {
-        "access-administrators": 'user "root": not an administrator -> an administrator',
+        "access-administrators": "root",
         "access-privileges": "bob (READ on db)",
         "users-since-join": "eve",
     }
     assert list(planned(AUTH, saved=[], username="")[1]) == ["admin-missing"]
     assert planned(AUTH, saved=[], users=[ROOT])[1] == {}
+    assert "refuse every request" in planned(AUTH, saved=[ann])[1]["admin-missing"]
