@@ -11,6 +11,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import cluster_observer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from dbfleet_lab import loopback
@@ -42,11 +43,11 @@ class Service:
         }
         return STATES[state](self.observer, {**params, **options}, False)
 
-    def predict(self, old="", new="", **options):
+    def predict(self, old="", new="", version="1.8.10", **options):
         """Predict a restart with one replacement in the configuration."""
         staged = self.directory / "staged.conf"
         staged.write_text(self.server.config_file.read_text().replace(old, new))
-        return self.call("predicted", target={"version": "1.8.10", "package": None, "config": str(staged)}, **options)
+        return self.call("predicted", target={"version": version, "package": None, "config": str(staged)}, **options)
 
     def restart(self, by_operator=False, **sections):
         """Restart with other settings. A file that a swap restores keeps its earlier mtime."""
@@ -190,17 +191,33 @@ def test_the_baseline_of_an_unverified_restart_is_kept(service):
     assert service.call("compared")["changes"] == []
 
 
-def test_the_target_binary_is_asked_whether_it_parses_the_continuous_queries(service, monkeypatch):
+@pytest.mark.parametrize(
+    ("old", "new", "state"),
+    [(".rollup ", ".select ", "does not parse: found SELECT"), ("mean(", "newer(", "fails: undefined function")],
+)
+def test_the_target_binary_is_asked_whether_it_runs_the_continuous_queries(service, monkeypatch, old, new, state):
     observe = InfluxdbObserver.observe
 
-    def with_new_keyword(observer):
+    def as_the_target_sees_it(observer):
         found = observe(observer)
-        return {
-            **found,
-            "queries": {name: text.replace(".rollup ", ".select ") for name, text in found["queries"].items()},
-        }
+        return {**found, "queries": {name: text.replace(old, new) for name, text in found["queries"].items()}}
 
-    monkeypatch.setattr(InfluxdbObserver, "observe", with_new_keyword)
+    monkeypatch.setattr(InfluxdbObserver, "observe", as_the_target_sees_it)
     [finding] = service.predict()["findings"]
     assert (finding["id"], finding["severity"]) == ("jobs-stopped", "blocker")
-    assert '"hourly" on "db": runs -> does not parse: found SELECT' in finding["message"]
+    assert f'"hourly" on "db": runs -> {state}' in finding["message"]
+
+
+def test_write_limits_that_the_target_ignores_are_a_blocker(service, monkeypatch):
+    """The server's answers are those of 1.12."""
+    query, create = Api.query, Api.__init__
+
+    def with_limit(api, text, database=None):
+        extra = {"futureWriteLimit": "1h0m0s", "pastWriteLimit": "0s"} if text.endswith('POLICIES ON "db"') else {}
+        return [{**row, **extra} for row in query(api, text, database)]
+
+    monkeypatch.setattr(Api, "query", with_limit)
+    monkeypatch.setattr(Api, "__init__", lambda api, params: create(api, params) or setattr(api, "version", [1, 12]))
+    [finding] = service.predict()["findings"]
+    assert finding["message"].endswith('policy "autogen" on "db": future_write_limit: 1h0m0s -> not in effect')
+    assert service.predict(version="1.12.4")["findings"] == []

@@ -22,6 +22,7 @@ INTERNAL = "_internal"
 """The server's own monitoring database, which is not user data."""
 
 WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
+WRITE_LIMITS_SINCE = [1, 12]
 """Retention policy properties of 1.12 and later, with their columns."""
 
 NAMES_KEPT_SINCE = (0, 13)

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     INTERNAL,
     WRITE_LIMITS,
+    WRITE_LIMITS_SINCE,
     read_metadata,
     version_tuple,
 )
@@ -32,7 +33,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PLACEHOLDER = u"dbfleet_placeholder"
 """Every new database gets a default retention policy. Dropping that one is the only way to have none."""
-WRITE_LIMITS_SINCE = [1, 12]
 NONE = "NO PRIVILEGES"
 """The SHOW GRANTS entry for a database after all privileges were revoked."""
 

@@ -34,7 +34,13 @@ def continuous_queries(api):
     return {query_name(row["name"], row["_name"]): row["query"] for row in rows}
 
 
-def parse_error(api, text):
+def query_error(api, text, explains):
+    # type: (Any, str, bool) -> Optional[str]
+    """Return why a continuous query does not run, or None."""
+    return _parse_error(api, text) or (_plan_error(api, text) if explains else None)
+
+
+def _parse_error(api, text):
     # type: (Any, str) -> Optional[str]
     """Return why the server cannot parse a statement, or None.
 
@@ -48,7 +54,7 @@ def parse_error(api, text):
     return None
 
 
-def plan_error(api, text):
+def _plan_error(api, text):
     # type: (Any, str) -> Optional[str]
     """Return why the server cannot execute a continuous query, or None. It is explained for one nanosecond, and writes nothing."""
     select = SELECT.search(text)

@@ -16,8 +16,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal, settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, jobs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
+    WRITE_LIMITS_SINCE,
+    version_tuple,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, jobs, policies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
@@ -28,6 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 START_SECONDS = 60
+MISSING = re.compile("^fails: .*not found")
 REQUESTS = (
     (settings.QUERY, "GET", "/query?q=SHOW+DATABASES"),
     (settings.WRITE, "POST", "/write?db=dbfleet-no-such-database"),
@@ -64,15 +68,15 @@ class InfluxdbObserver(Observer):
 
     def is_edit(self, difference, after):
         # type: (rule.Difference, Dict[str, Any]) -> bool
-        """Clients add and remove users and jobs. Each such change raises the index of meta.db, and a restored copy has an earlier one."""
-        if difference.kind not in ("administrators", "jobs"):
+        """Clients change users, policies and jobs. Each such change raises the index of meta.db, and a restored copy has an earlier one."""
+        if difference.kind not in ("administrators", "jobs") and not difference.name.startswith(policies.PREFIX):
             return super(InfluxdbObserver, self).is_edit(difference, after)
         old, new = self.baseline.get("metadata"), after.get("metadata")
         is_successor = not old or not new or (old[0] == new[0] and old[1] < new[1])
-        if difference.kind == "administrators" or None in (difference.before, difference.after):
+        if difference.kind != "jobs" or None in (difference.before, difference.after):
             return is_successor
         was_replaced = self.baseline["queries"].get(difference.name) != after["queries"].get(difference.name)
-        lost_its_database = re.search("^fails: .*not found", difference.after)
+        lost_its_database = MISSING.search(difference.after)
         was_disabled = difference.after == "not started" and self.files_were_edited(after)
         return bool(is_successor and (was_replaced or lost_its_database)) or was_disabled
 
@@ -95,6 +99,8 @@ class InfluxdbObserver(Observer):
         found = self._configured()
         if self._api.version >= [1, 3]:
             settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
+        if self._api.version >= WRITE_LIMITS_SINCE:
+            found["settings"].update(policies.write_limits(self._api))
         self._meta_dir = found["settings"].get("[meta] dir", "")
         return found
 
@@ -111,10 +117,7 @@ class InfluxdbObserver(Observer):
         index = self._index()
         queries = jobs.continuous_queries(self._api)
         explains = self.baseline.get("explains", self.explains) and self._api.version >= jobs.EXPLAINS_SINCE
-        states = {
-            name: jobs.parse_error(self._api, text) or (explains and jobs.plan_error(self._api, text)) or rule.RUNS
-            for name, text in queries.items()
-        }
+        states = {name: jobs.query_error(self._api, text, explains) or rule.RUNS for name, text in queries.items()}
         return {
             "administrators": {to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]},
             "jobs": dict(jobs.subscriptions(self._api), **states),
@@ -131,24 +134,30 @@ class InfluxdbObserver(Observer):
 
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        """Ask the target's own binary for its settings, and whether it parses the continuous queries. Only single servers are started."""
+        """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
         target, environ, found = self.params["target"], self._environment(), {}  # type: Dict[str, Any], Dict[str, str], Dict[str, Any]
         user, is_single = self.processes[0]["user"], now.get("metadata") or (self._api and self._api.version < [0, 12])
         with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(program, user) as sandbox:
             config = sandbox.copy(target["config"] or self.params["config"])
             if "settings" in now:
                 found = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))
+                if version_tuple(target["version"]) >= WRITE_LIMITS_SINCE:
+                    found["settings"].update(one for one in now["settings"].items() if one[0].startswith(policies.PREFIX))
             if now.get("queries") and is_single and version_tuple(target["version"]) >= [0, 12]:
                 found["jobs"] = self._predict_jobs(now, sandbox, config, environ)
         return found
 
     def _predict_jobs(self, now, sandbox, config, environ):
         # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
-        if sandbox.start(config, dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false"), START_SECONDS):
+        if sandbox.start(config, dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false"), START_SECONDS):
             raise FleetError("{0} does not start with this node's configuration".format(self.params["target"]["version"]))
         api = Api(dict(self.params, url="http://" + sandbox.address(), certificate=None, username=None, password=None))
-        errors = {name: jobs.parse_error(api, to_text(text)) for name, text in now["queries"].items()}
-        return {name: errors.get(name) or state for name, state in now["jobs"].items()}
+        queries = {name: to_text(text) for name, text in now["queries"].items()}
+        explains = now["explains"] and api.version >= jobs.EXPLAINS_SINCE
+        if explains:
+            policies.recreate(self._api, api, u" ".join(queries.values()))
+        errors = {name: jobs.query_error(api, text, explains) or "" for name, text in queries.items()}
+        return dict(now["jobs"], **{name: error for name, error in errors.items() if error and not MISSING.search(error)})
 
 
 def _with_consequences(now, predicted):

@@ -1,0 +1,56 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The retention policies of a server, as far as the service comparison needs them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import WRITE_LIMITS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PREFIX = "retention policy "
+"""Begins the name of a setting that clients change by query."""
+
+
+def _listed(api):
+    # type: (Any) -> List[Tuple[str, Any]]
+    found = []
+    for database in [row["name"] for row in api.query(u"SHOW DATABASES")]:
+        try:
+            found += [(database, row) for row in api.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]
+        except QueryFailed as failure:
+            if "not found" not in failure.error:  # a client has just dropped it
+                raise
+    return found
+
+
+def write_limits(api):
+    # type: (Any) -> Dict[str, str]
+    """Return the limits as settings. Versions before 1.12 ignore them, and drop them when they next save the metadata."""
+    return {
+        to_native(u'{0}"{1}" on "{2}": {3}'.format(PREFIX, row["name"], database, key)): to_native(row[column])
+        for database, row in _listed(api)
+        for key, column in WRITE_LIMITS.items()
+        if nanoseconds(row.get(column) or "0s")
+    }
+
+
+def recreate(source, target, text):
+    # type: (Any, Any, str) -> None
+    """Create on an empty server the databases and policies that a text may name."""
+    for database, row in [one for one in _listed(source) if one[0] in text]:
+        target.query(u"CREATE DATABASE " + quote(database))
+        if row["name"] not in [one["name"] for one in target.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]:
+            target.query(u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(row["name"]), quote(database)))
