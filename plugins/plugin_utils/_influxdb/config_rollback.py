@@ -119,11 +119,14 @@ class _Carrier:
             [{key: item for key, item in entry.items() if self._both_read((name, key))} for entry in entries]
             for entries in (now, before)
         ]
+        standard = next(iter(self.defaults.entries.get(name, ())), {})
         self.lost += [
             where((name, key), number)
             for number, entry in enumerate(now)
-            for key in entry
-            if _reads(self.running, (name, key)) and not _reads(self.old, (name, key))
+            for key, item in entry.items()
+            if _reads(self.running, (name, key))
+            and not _reads(self.old, (name, key))
+            and not (key in standard and same(unwrap(item), unwrap(standard[key])))
         ]
         if plain_all(common[0]) == plain_all(common[1]):
             return

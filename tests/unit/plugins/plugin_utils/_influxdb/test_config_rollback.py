@@ -78,6 +78,15 @@ def test_a_setting_that_the_old_version_cannot_take_is_named(settings, environme
     )
 
 
+@pytest.mark.parametrize(("writers", "expected"), [(1, ["config-carried"]), (4, ["config-rollback", "config-carried"])])
+def test_a_newer_setting_of_an_input_counts_unless_it_has_its_default(writers, expected):
+    udp = "[[udp]]\nenabled = true\nwriters = {}\n"
+    assert (
+        ids(carry_back(DIRECTORIES + udp.format(writers), DIRECTORIES, udp.format(1), "1.12.4", "1.8.10", {}))
+        == expected
+    )
+
+
 def test_raft_metadata_cannot_follow_its_directory():
     moved = DIRECTORIES.replace('"/m"', '"/elsewhere"')
     assert "config-moved" in ids(carry_back(moved, DIRECTORIES, "", "1.4.3", "0.11.1", {}))
