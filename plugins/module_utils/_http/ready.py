@@ -40,6 +40,7 @@ POLL_PAUSE = 0.01
 BODY_LIMIT = 1 << 20
 """Maximum bytes read from a body that holds the version."""
 ATTEMPT_LIMIT = 5.0
+OTHER_CERTIFICATE = "the server's certificate is not the one in"
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
 
@@ -160,7 +161,7 @@ class Probe(object):
         secured = context.wrap_socket(connected, server_hostname=self.host) if context else ssl.wrap_socket(connected)
         if secured.getpeercert(True) != own_certificate(self._certificate):
             secured.close()
-            raise ssl.SSLError("the server's certificate is not the one in {0}".format(self._certificate))
+            raise IOError("{0} {1}".format(OTHER_CERTIFICATE, self._certificate))
         return secured
 
 
@@ -170,7 +171,7 @@ def own_certificate(path):
     with open(path) as source:
         found = PEM.search(source.read())
     if not found:
-        raise ssl.SSLError("there is no certificate in {0}".format(path))
+        raise IOError("there is no certificate in {0}".format(path))
     return ssl.PEM_cert_to_DER_cert(found.group(0))
 
 

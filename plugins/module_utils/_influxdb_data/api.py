@@ -26,7 +26,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import basic_auth
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, describe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import OTHER_CERTIFICATE, Probe, describe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
 
@@ -68,6 +68,9 @@ class Api(object):
         self._headers = {"Content-Type": "application/x-www-form-urlencoded", "Connection": "close"}
         self._headers.update(basic_auth(params["username"], params["password"]))
         answer = self._probe.ask(self._timeout)
+        if answer.error.startswith(OTHER_CERTIFICATE):
+            remedy = "if the file was renewed since the start, restart the service so that it serves the new certificate"
+            raise FleetError("At {0}, {1}".format(self._url, answer.error), remedy=remedy, reason="api-tls")
         if not self._probe.passes(answer):
             raise self._unreachable(describe(answer))
         self.version = version_tuple(answer.version) or [1, 8, 0]

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
@@ -37,9 +38,10 @@ def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
 def unseen(result: Facts, task: str = "") -> Finding:
     """Return the finding for a node that could not be inspected. The task is named if its result has no reason."""
     reason_id = result.get("reason")
+    problem, remedy = split_remedy(reason(result))
     return {
         "id": str(reason_id or "detect-failed"),
         "severity": "error",
-        "message": reason(result) if reason_id else f"{task}: {reason(result)}",
-        "remedy": "Fix this error and run again",
+        "message": f"{problem}." if reason_id else f"{task}: {problem}.",
+        "remedy": remedy or "Fix this error and run again",
     }

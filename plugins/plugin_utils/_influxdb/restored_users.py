@@ -17,12 +17,17 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
+WITHOUT_LOGIN = (
+    "keep clients out with a firewall, set auth-enabled to false and restart; after the rollback, create the administrator and"
+    " enable authentication again"
+)
+
 
 def administrators(metadata: Facts) -> set[str]:
     return {user["name"] for user in metadata["users"] if user["admin"]}
 
 
-def missing_administrator(then: Facts) -> Iterator[Finding]:
+def missing_administrator(then: Facts, remedy: str = WITHOUT_LOGIN) -> Iterator[Finding]:
     """InfluxDB accepts the creation of an administrator without a login, but only while it has no user at all."""
     if not administrators(then):
         effect = "it would refuse every request" if then["users"] else "anyone could create the first one"
@@ -30,8 +35,7 @@ def missing_administrator(then: Facts) -> Iterator[Finding]:
             "admin-missing",
             "error",
             f"The server will require a login and has no administrator, so {effect}",
-            "keep clients out with a firewall, set auth-enabled to false and restart; after the rollback, create the administrator"
-            " and enable authentication again",
+            remedy,
         )
 
 

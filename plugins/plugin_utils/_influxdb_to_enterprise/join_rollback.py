@@ -145,7 +145,7 @@ def _user_findings(saved: Facts, users: list[Facts] | None, username: str) -> It
         yield from restored_users.missing_administrator(saved)
     elif not username:
         remedy = "set influxdb_admin_user and influxdb_admin_password to create one"
-        yield from ({**one, "remedy": remedy} for one in restored_users.missing_administrator(saved))
+        yield from restored_users.missing_administrator(saved, remedy)
     if users is None:
         return
     yield from restored_users.wider_access(saved, {"users": users})

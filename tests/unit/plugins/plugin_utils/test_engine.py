@@ -89,6 +89,8 @@ def test_a_node_that_could_not_be_looked_at_has_a_finding() -> None:
     assert (locked["id"], locked["severity"], locked["message"]) == ("lock-held", "error", "The node is locked.")
     broken = errors.unseen({"msg": "no space"}, "Look at the shards")
     assert (broken["id"], broken["message"]) == ("detect-failed", "Look at the shards: no space.")
+    advised = errors.unseen({"reason": "api-tls", "msg": "It differs. What to do: restart it."})
+    assert (advised["message"], advised["remedy"]) == ("It differs.", "restart it")
 
 
 def test_the_hosts_say_what_is_wanted_of_the_run() -> None:

@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
     extract_version,
     wait_ready,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 
 FIXTURES = os.path.join(os.path.dirname(__file__), "..", "..", "..", "..", "fixtures", "ready")
 SERVER, OWN, ANOTHER = [os.path.join(FIXTURES, name) for name in ("server.pem", "certificate.pem", "another.pem")]
@@ -184,7 +185,14 @@ def test_tls_with_the_own_certificate(serve, certificate):
 
 def test_tls_with_another_certificate(serve):
     found = probe_of(serve(READY, tls=True), "https", certificate=ANOTHER).ask()
-    assert found.status == 0 and "is not the one in" in found.error
+    assert found.status == 0 and found.error == "the server's certificate is not the one in " + ANOTHER
+
+
+def test_a_certificate_that_was_renewed_on_disk_is_named(serve):
+    url = "https://127.0.0.1:{0}".format(serve(READY, tls=True))
+    with pytest.raises(FleetError, match="renewed since the start") as caught:
+        Api({"url": url, "certificate": ANOTHER, "timeout": 5, "username": None, "password": None})
+    assert caught.value.facts["reason"] == "api-tls"
 
 
 def test_tls_verified_by_a_ca(serve):
