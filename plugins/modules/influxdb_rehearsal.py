@@ -17,6 +17,7 @@ description:
   - Starts influxd 0.12 or later with the service's configuration, user and environment, on empty directories and free loopback ports,
     then stops it. The running server is not affected.
   - Detects errors that parsing misses, such as a missing C(types.db) or a certificate that the service's user cannot read.
+  - Also checks that the configured bind addresses exist on the host, and that the user can create the Unix socket.
   - A failed start does not fail the task. Check RV(starts).
 attributes:
   check_mode:

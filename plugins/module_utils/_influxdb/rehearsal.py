@@ -16,15 +16,19 @@ import os
 import pwd
 import re
 import shutil
+import socket
 import subprocess
 import tempfile
 import time
+
+from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
 try:
@@ -89,7 +93,7 @@ def rehearse(params, show, clock, sleep):
         config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
         unit = restart.environment(show(params["service"]).get("Environment", ""), params["environment_files"])
         begun = clock()
-        problem = sandbox.start(config, unit, params["timeout"], clock, sleep)
+        problem = sandbox.start(config, unit, params["timeout"], clock, sleep) or _unusable_address(sandbox, config, unit)
         return {
             "changed": False,
             "starts": not problem,
@@ -97,6 +101,30 @@ def rehearse(params, show, clock, sleep):
             "deprecated": "".join([line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]),
             "seconds": round(clock() - begun, 3),
         }
+
+
+def _unusable_address(sandbox, config, environ):
+    # type: (Sandbox, str, Dict[str, str]) -> str
+    """Return why the server could not open the ports and the socket that the test start replaces, or "".
+
+    A running server keeps them although their address or directory is gone.
+    """
+    printed = run_command([sandbox.command, "config", "-config", config], environ, account=sandbox)
+    found = settings.parse(to_native(printed.out), "")["settings"]
+    for name, host in sorted(settings.ports(found).items()):
+        try:
+            if host != "::":
+                family, _kind, _protocol, _name, address = min(socket.getaddrinfo(host, 0))  # Go prefers IPv4
+                with contextlib.closing(socket.socket(family)) as test:
+                    test.bind(address)
+        except (EnvironmentError, UnicodeError) as error:
+            return "{0} cannot be opened on {1}: {2}".format(name, host, error)
+    path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
+    while os.path.isabs(directory) and not os.path.isdir(directory):
+        directory = os.path.dirname(directory)
+    if os.path.isabs(directory) and run_command(["test", "-w", directory], account=sandbox).rc:
+        return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
+    return ""
 
 
 @contextlib.contextmanager

@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsa
 ME = pwd.getpwuid(os.getuid()).pw_name
 
 SERVER = u"""#!/bin/sh
+test "$1" != config || {{ . "$3"; printf "$printed"; exit; }}
 test "$1" = -config || exit 2
 . "$2"
 echo "$INFLUXDB_HTTP_BIND_ADDRESS $INFLUXDB_DATA_DIR $INFLUXDB_STATED" > {seen}
@@ -59,6 +60,20 @@ def test_a_started_server_is_stopped_and_removed(try_it):
 def test_the_startup_error_is_reported(try_it):
     found = try_it(u"problem='open server: open service: stat /usr/share/types.db: no such file'")
     assert (found["starts"], found["problem"]) == (False, "run: open server: open service: stat /usr/share/types.db: no such file")
+
+
+@pytest.mark.parametrize(
+    ("address", "problem"), [("127.0.0.1", ""), ("", ""), ("192.0.2.1", "TCP port 8086 cannot be opened on 192.0.2.1")]
+)
+def test_a_bind_address_must_exist_on_the_host(try_it, address, problem):
+    assert try_it(u"printed='[http]\nbind-address = {0}:8086'".format(address))["problem"].partition(": ")[0] == problem
+
+
+@pytest.mark.parametrize(("enabled", "is_writable", "starts"), [("true", True, True), ("true", False, False), ("false", False, True)])
+def test_the_socket_must_have_a_writable_directory(try_it, tmp_path, enabled, is_writable, starts):
+    parent = str(tmp_path) if is_writable else "/proc/sys/kernel"  # not even root can write there
+    found = try_it(u"printed='[http]\nunix-socket-enabled = {0}\nbind-socket = {1}/gone/db.sock'".format(enabled, parent))
+    assert (found["starts"], parent + "/gone/db.sock cannot be created" in found["problem"]) == (starts, not starts)
 
 
 def test_startup_timeout(try_it):
