@@ -8,13 +8,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal, settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     WRITE_LIMITS_SINCE,
@@ -31,6 +33,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 START_SECONDS = 60
+START_SCRIPT = "influxd-systemd-start.sh"
 MISSING = re.compile("^fails: .*not found")
 REQUESTS = (
     (settings.QUERY, "GET", "/query?q=SHOW+DATABASES"),
@@ -89,6 +92,17 @@ class InfluxdbObserver(Observer):
             raise FleetError("The environment of influxd cannot be read: {0}".format(error))
         return dict(entry.partition("=")[::2] for entry in text.split("\0") if entry.startswith(("INFLUXDB_", "HOME=", "USER=")))
 
+    def _next_environment(self):
+        # type: () -> Dict[str, str]
+        """A variable that the unit lacks was removed since the start, unless a script of the operator's may set it."""
+        now = self._environment()
+        if not self.service["exec"]:
+            return now
+        is_direct = os.path.basename(self.service["exec"].split()[0]) in (os.path.basename(self.params["program"]), START_SCRIPT)
+        found = {name: value for name, value in now.items() if not (is_direct and name.startswith("INFLUXDB_"))}
+        stated = unit_environment.at_next_start(self.service["unit"], run_command)
+        return dict(found, **{name: value for name, value in stated.items() if name.startswith("INFLUXDB_")})
+
     def _configured(self):
         # type: () -> Dict[str, Any]
         environ = self._environment()
@@ -135,7 +149,7 @@ class InfluxdbObserver(Observer):
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
-        target, environ, found = self.params["target"], self._environment(), {}  # type: Dict[str, Any], Dict[str, str], Dict[str, Any]
+        target, environ, found = self.params["target"], self._next_environment(), {}  # type: Any, Dict[str, str], Dict[str, Any]
         user, is_single = self.processes[0]["user"], now.get("metadata") or (self._api and self._api.version < [0, 12])
         with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(program, user) as sandbox:
             config = sandbox.copy(target["config"] or self.params["config"])
