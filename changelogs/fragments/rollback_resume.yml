@@ -1,5 +1,10 @@
 ---
+minor_changes:
+  - influxdb, influxdb_enterprise, cloudant_db - if the old version does not start in a requested rollback, the node returns to the version that served
+    (``roll_forward`` of ``node_swap``).
 bugfixes:
+  - influxdb role - a bind address that the host has lost, or a Unix socket in a missing directory, is found before the stop (``restart-fails``).
+  - influxdb role - the service prediction includes edits of the unit and its environment files that wait for a restart.
   - cloudant_db, influxdb_enterprise - ``rollback`` refused a node with an interrupted change (``swap-unfinished``) unless ``fleet_target_version``
     named that change's target.
   - influxdb_to_enterprise - the rollback of a join left a server that refused every request, if authentication had been enabled since and the server

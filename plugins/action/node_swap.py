@@ -138,9 +138,13 @@ class Follower(Reconnecting):
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
 
     def _show(self, step: str) -> None:
-        if step and step != self.shown:
+        if step and step != self.shown and not self.shown.startswith("redo_"):
             self.shown = step
-            self.say(STEPS.get(step, step))
+            self.say(
+                "the rollback failed: returning to the new version"
+                if step.startswith("redo_")
+                else STEPS.get(step, step)
+            )
 
     def _end(self, result: Answer) -> Answer:
         outcome = result.get("outcome", "")

@@ -345,6 +345,13 @@ options:
     type: str
     choices: [auto, manual]
     default: auto
+  roll_forward:
+    description:
+      - With O(state=restored), return to the new version if the old one cannot be installed or does not start. The task still fails.
+      - The new version must have been serving, and its package must still be where the upgrade found it, or be given as O(package). A
+        rollback that has restored earlier data is not reversed.
+    type: bool
+    default: false
   stop_first:
     description:
       - Stop the service before the installation, and keep it down until all files are in place, for packages whose own scripts start it
@@ -418,13 +425,13 @@ finished:
   sample: true
 outcome:
   description:
-    - V(swapped), V(restored) (with RV(error) set if the upgrade failed), V(failed) (the task fails) or V(unchanged). Empty until
-      finished.
+    - V(swapped) (with RV(error) set after O(roll_forward)), V(restored) (with RV(error) set if the upgrade failed), V(failed) (the task
+      fails) or V(unchanged). Empty until finished.
   returned: always
   type: str
   sample: swapped
 steps:
-  description: The steps in their order. Those of the rollback begin with C(undo_).
+  description: The steps in their order. Those of the rollback begin with C(undo_), those of O(roll_forward) with C(redo_).
   returned: always
   type: list
   elements: dict
@@ -609,6 +616,7 @@ ARGUMENTS = {
     "ready": {"type": "dict", "options": READY, "required": True},
     "rollback_ready": {"type": "dict", "options": READY},
     "rollback": {"type": "str", "choices": ["auto", "manual"], "default": "auto"},
+    "roll_forward": {"type": "bool", "default": False},
     "put_back": {"type": "str", "choices": ["if_needed", "always"], "default": "if_needed"},
     "stop_first": {"type": "bool", "default": False},
     "serving": {"type": "bool", "default": True},
@@ -630,7 +638,7 @@ def swap(parameters, check_mode):
     hooks = swap_hooks(parameters, store.kept, node.run_command)
     call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
-    if result["outcome"] == "failed":
+    if result["outcome"] == "failed" or (result["outcome"] == "swapped" and result["error"]):
         raise FleetError(result["error"], **result)
     return result
 

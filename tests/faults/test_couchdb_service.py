@@ -153,6 +153,21 @@ def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start, mom
         assert one.sh("db1", f"grep -r ^maintenance_mode {ETC} || true") == ""
 
 
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_a_failed_rollback_returns_the_node_to_service(fleet: Start, nodes: int) -> None:
+    one = start(fleet, OLD, nodes)
+    passed(one, upgrade(one, NEW), NEW)
+    unit = "/etc/systemd/system/couchdb.service.d"
+    check = f'ExecStartPre=/bin/sh -c "dpkg-query -W couchdb | grep -q {NEW}"'
+    one.sh("db1", f"mkdir -p {unit}; printf '[Service]\\n%s\\n' '{check}' > {unit}/site.conf; systemctl daemon-reload")
+    failed = roll_back(one, "--limit", "db1")
+    assert failed.statuses() == {"db1": "rollback_failed"}, failed.text[-6000:]
+    assert "serves again" in failed.report["verdict"] and "out of service" not in failed.report["verdict"]
+    is_whole(one, NEW)
+    one.sh("db1", f"rm {unit}/site.conf; systemctl daemon-reload")
+    passed(one, roll_back(one), OLD)
+
+
 def test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_to_do(fleet: Start) -> None:
     one = start(fleet, NEW)
     restart(one, "mkdir /var/lib/dbfleet; sed -i '/^.admins.$/a timeout = 3600' local.ini")

@@ -60,6 +60,43 @@ def test_a_restored_snapshot_does_not_change_access_unasked(fleet):
     assert one.sh("influx1", QUERY + "'q=SHOW DATABASES'") == "401"
 
 
+def test_an_environment_edit_that_waits_for_the_restart_is_predicted(fleet):
+    one = fleet("--data", "none")
+    one.sh("influx1", QUERY + "\"q=CREATE USER boss WITH PASSWORD 'boss-password' WITH ALL PRIVILEGES\"")
+    one.sh("influx1", f"echo INFLUXDB_HTTP_AUTH_ENABLED=true > /etc/default/influxdb; {RESTART}")
+    drop_in = "mkdir -p $d; printf '[Service]\\nEnvironmentFile=\\n' > $d/site.conf"
+    for edit in (
+        f"d=/etc/systemd/system/influxdb.service.d; {drop_in}",
+        "rm /etc/systemd/system/influxdb.service.d/site.conf; : > /etc/default/influxdb",
+    ):
+        one.sh("influx1", edit)
+        run = one.run(fleet_accept=["restart-differs"], **ADMIN)
+        assert "access-anonymous" in run.report["verdict"], run.text
+        assert (one.version("influx1"), one.sh("influx1", QUERY + "'q=SHOW DATABASES'")) == ("1.3.9", "401")
+
+
+def test_a_failed_rollback_returns_to_the_version_that_served(fleet):
+    one = fleet()
+    assert one.run().code == 0
+    unit = "/etc/systemd/system/influxdb.service.d"
+    check = 'ExecStartPre=/bin/sh -c "influxd version | grep -q v1.4"'
+    one.sh(
+        "influx1", f"mkdir -p {unit}; printf '[Service]\\n%s\\n' '{check}' > {unit}/site.conf; systemctl daemon-reload"
+    )
+    with one.writer("influx1") as writer:
+        failed = roll_back(one)
+    assert failed.statuses() == {"influx1": "rollback_failed"} and "serves again" in failed.report["verdict"], (
+        failed.text
+    )
+    assert (one.version("influx1"), writer.lost()) == ("1.4.3", [])
+    verified = one.run()
+    assert (verified.code, verified.nodes["influx1"]["data"]) == (0, "same"), verified.text
+
+    one.sh("influx1", f"rm {unit}/site.conf; systemctl daemon-reload")
+    back = roll_back(one)
+    assert (back.code, back.nodes["influx1"]["data"], one.version("influx1")) == (0, "same", "1.3.9"), back.text
+
+
 def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(fleet):
     one = fleet()
     assert one.run().code == 0

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The upgrade steps of a swap, and the rollback when one fails.
+"""The upgrade steps of a swap.
 
 Progress is read from the node, so a killed swap can resume at any step. Files are placed after the new package is installed and restored
 before the old one is. A node with the old package intact therefore has its old files, and only such a node is backed up.
@@ -13,16 +13,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import functools
-import traceback
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -96,6 +92,7 @@ class Forward(object):
         version = self.observed.installed.version if self.install_due else self.context.old_version() or self.observed.installed.version
         package = {"name": self.context.package_name(), "version": version}
         facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
+        facts["new_package"] = dict(self.request.package._asdict())
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
         facts.update(self.context.service_state.facts(package["name"]))
         self.context.conffiles.save(self.context.package_names())
@@ -243,68 +240,3 @@ class Forward(object):
         self.journal.record["served_by_new"] = True
         self.journal.attempt(self.copies.mark_served)
         self.journal.attempt(self.copies.seal_kept)
-
-
-class Swap(object):
-    """Runs a swap in the requested direction and records its outcome."""
-
-    def __init__(self, context, journal, observed):
-        # type: (Context, Journal, Observation) -> None
-        self.context = context
-        self.journal = journal
-        self.observed = observed
-
-    def run(self):
-        # type: () -> None
-        if self.context.request.state == "restored":
-            self._roll_back("", self.observed, False)
-        else:
-            self._forward()
-
-    def _forward(self):
-        # type: () -> None
-        forward = Forward(self.context, self.journal, self.observed)
-        try:
-            forward.run()
-        except Exception as error:  # no error may leave the node half upgraded
-            self._failed(error, forward)
-        else:
-            self._end("swapped")
-
-    def _failed(self, error, forward):
-        # type: (Exception, Forward) -> None
-        reason = self._reason(error)
-        if self.context.request.rollback == "manual":
-            self._end("failed", "{0}. {1}".format(reason, describe_state(self.context)))
-            return
-        self._roll_back(reason, None, forward.starting is not None)
-
-    def _roll_back(self, reason, observed, watched):
-        # type: (str, Optional[Observation], bool) -> None
-        try:
-            Rollback(self.context, self.journal, observed or self.context.look(), watched).run()
-        except Exception as error:
-            second = self._reason(error)
-            reported = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
-            self._end("failed", "{0}. {1}".format(reported, describe_state(self.context)))
-        else:
-            self._end("restored", reason)
-
-    def _reason(self, error):
-        # type: (Exception) -> str
-        """Return the error with its most relevant log line and no final period, and record the log tail."""
-        self.journal.record["reason"] = self.journal.record["reason"] or getattr(error, "facts", {}).get("reason", "")
-        if not isinstance(error, FleetError):
-            self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]
-            return "{0}: {1}".format(type(error).__name__, error)
-        lines = error.facts.get("log_tail") or []
-        self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
-        why = error_line(lines)
-        return str(error).rstrip(".") + ("; from its log: " + why if why else "")
-
-    def _end(self, outcome, error=""):
-        # type: (str, str) -> None
-        self.journal.attempt(self.context.snapshots.seal)
-        self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.context.copies.served()
-        self.journal.record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
-        self.journal.finish(outcome, error + "." if error and not error.endswith(".") else error)

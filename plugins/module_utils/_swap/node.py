@@ -63,6 +63,7 @@ def request_from(parameters):
         [package_from(value) for value in parameters["displaced"]],
         parameters["preserve"],
         [file_from(value) for value in parameters["rollback_files"]],
+        parameters["roll_forward"],
     )
 
 

@@ -44,6 +44,7 @@ Request = collections.namedtuple(
         "displaced",
         "preserve",
         "rollback_files",
+        "roll_forward",
     ],
 )
 Node = collections.namedtuple(

@@ -84,6 +84,19 @@ class Rollback(object):
             else:
                 raise
         self.journal.step("undo_stay", self.stay)
+        self.journal.attempt(self._current_files.discard)
+
+    def is_reversible(self):
+        # type: () -> bool
+        """Return whether the new version served when the rollback began, and still has its data."""
+        return self.serves_now and not self._has_undone_data
+
+    def return_files(self):
+        # type: () -> bool
+        """Give the new version the files that it had when the rollback began."""
+        changed = self._current_files.restore_files()
+        self.journal.attempt(self._current_files.discard)
+        return self.copies.tidy() or bool(changed)
 
     def _refuse_impossible(self):
         # type: () -> None
@@ -128,8 +141,9 @@ class Rollback(object):
 
     def data(self, change):
         # type: (DataChange) -> Optional[bool]
+        had_undone, self._has_undone_data = self._has_undone_data, True  # also if it fails halfway
         undone = not self.untouched and change.undo(self.journal.note)
-        self._has_undone_data = self._has_undone_data or undone
+        self._has_undone_data = had_undone or undone
         return undone
 
     def keep(self):
@@ -178,7 +192,7 @@ class Rollback(object):
                 " dpkg --configure -a, or install the package again.".format(problem_of(error))
             )
             return
-        if self.serves_now and not self._has_undone_data and self.context.installed().version != self.old:
+        if self.is_reversible() and self.context.installed().version != self.old:
             self.context.service_state.restore()
             self._current_files.restore_files()
             self.reload()
@@ -202,7 +216,6 @@ class Rollback(object):
         changed = self.context.service_state.restore(back=True, fallback=not self._has_saved_state)
         if not self._has_saved_state:
             self._place_files()
-        self.journal.attempt(self._current_files.discard)
         return self.context.hooks.restore_service(restarts=not self.untouched) or bool(changed)
 
     def reload(self):
@@ -263,6 +276,7 @@ class Rollback(object):
         self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
         self.journal.step("undo_stop", self.stop)
         asides = []  # type: List[str]
+        had_undone = self._has_undone_data
         self.journal.step("undo_keep", lambda: asides.append(self._restore_kept()))
         try:
             for name in ("reload", "start", "ready"):
@@ -271,6 +285,7 @@ class Rollback(object):
             if not self.copies.renames():
                 self.context.stop()
                 self.copies.reinstate(asides[0])
+                self._has_undone_data = had_undone
                 self.journal.note("the copy did not help, so the kept paths have their current content again")
             raise
 
@@ -287,5 +302,5 @@ def describe_state(context):
         "the files are {0}as before".format("" if context.copies.files_as_before() else "not "),
         "the backup is in {0}".format(context.copies.directory),
     ]
-    remedy = "remove the cause, then run the upgrade again or dbfleet.upgrade.recover (node_swap: state=swapped or state=restored)"
+    remedy = "remove the cause, then repeat the command, or run dbfleet.upgrade.recover"
     return "Now {0}. What to do: {1}".format(", ".join(parts), remedy)

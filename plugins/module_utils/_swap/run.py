@@ -19,8 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Swap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.swap import Swap
 
 try:
     from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)

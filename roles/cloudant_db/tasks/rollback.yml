@@ -28,6 +28,23 @@
       when: fleet_untouched
 
   rescue:
+    - name: Keep the reason of the failure
+      ansible.builtin.set_fact:
+        cloudant_db_failure: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+        cloudant_db_rolled_forward: "{{ ansible_failed_result.outcome | default('') == 'swapped' }}"
+
+    - name: Return the node to service with the version that it had
+      when: cloudant_db_rolled_forward
+      block:
+        - name: Verify the node and end its maintenance mode
+          ansible.builtin.include_tasks: rejoin.yml
+          vars:
+            cloudant_db_wanted: "{{ fleet_plan_node.to }}"
+      rescue:
+        - name: Add the reason why it cannot return
+          ansible.builtin.set_fact:
+            cloudant_db_failure: "{{ cloudant_db_failure }} {{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+
     - name: Clear the maintenance state if the node still serves
       ansible.builtin.include_tasks: clear_state.yml
 
@@ -37,7 +54,7 @@
 
     - name: Report the failure and the node's state
       ansible.builtin.fail:
-        msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ '' if cloudant_db_serves else cloudant_db_standing[__cloudant_db_left] }}"
+        msg: "{{ cloudant_db_failure }} {{ '' if cloudant_db_serves else cloudant_db_standing[__cloudant_db_left] }}"
       vars:
         __cloudant_db_left: "{{ cloudant_db_flavour if cloudant_db_flavour == 'cloudant' or __cloudant_db_server.up is defined else 'down' }}"
 

@@ -332,7 +332,7 @@ def request_for(host, **changes):
     values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "run", "package": package(host, NEW), "files": files}
     values.update(rollback_package=package(host, OLD), keep=[host.path("meta")])
     values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", folders=[], keep_unit=False, left_by_new=[])
-    values.update(displaced=[], preserve=[], rollback_files=[])
+    values.update(displaced=[], preserve=[], rollback_files=[], roll_forward=False)
     values.update(changes)
     return Request(**values)
 

@@ -1,0 +1,125 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs a swap in the requested direction, reverses it on failure, and records the outcome."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import traceback
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Forward
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import package_from
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
+
+try:
+    from typing import Optional  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class Swap(object):
+    """observed is the node's state at the start."""
+
+    def __init__(self, context, journal, observed):
+        # type: (Context, Journal, Observation) -> None
+        self.context = context
+        self.journal = journal
+        self.observed = observed
+
+    def run(self):
+        # type: () -> None
+        if self.context.request.state == "restored":
+            self._roll_back("", self.observed, False)
+        else:
+            self._forward()
+
+    def _forward(self):
+        # type: () -> None
+        forward = Forward(self.context, self.journal, self.observed)
+        try:
+            forward.run()
+        except Exception as error:  # no error may leave the node half upgraded
+            self._failed(error, forward)
+        else:
+            self._end("swapped")
+
+    def _failed(self, error, forward):
+        # type: (Exception, Forward) -> None
+        reason = self._reason(error)
+        if self.context.request.rollback == "manual":
+            self._end("failed", "{0}. {1}".format(reason, describe_state(self.context)))
+            return
+        self._roll_back(reason, None, forward.starting is not None)
+
+    def _roll_back(self, reason, observed, watched):
+        # type: (str, Optional[Observation], bool) -> None
+        rollback = None
+        try:
+            rollback = Rollback(self.context, self.journal, observed or self.context.look(), watched)
+            rollback.run()
+        except Exception as error:
+            second = self._reason(error)
+            reported = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
+            if not reason and self.context.request.roll_forward and rollback and rollback.is_reversible():
+                self._roll_forward(problem_of(reported), rollback)
+            else:
+                self._end("failed", "{0}. {1}".format(reported, describe_state(self.context)))
+        else:
+            self._end("restored", reason)
+
+    def _roll_forward(self, reason, rollback):
+        # type: (str, Rollback) -> None
+        """Return to the version that served before the rollback. The upgrade's backup stays, for another attempt."""
+        try:
+            self._reinstall(rollback)
+        except Exception as error:
+            second = self._reason(error)
+            self._end("failed", "{0}. The new version failed too: {1}. {2}".format(reason, second, describe_state(self.context)))
+        else:
+            self._end("swapped", "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback".format(reason))
+
+    def _reinstall(self, rollback):
+        # type: (Rollback) -> None
+        context = self.context
+        package = context.request.package or package_from(context.copies.before().get("new_package"))
+        if not package:
+            raise FleetError("an earlier release made the upgrade, and did not record its package")
+        context.request = context.request._replace(package=package)
+        observed = context.look()
+        if observed.installed == Installed(package.version, True) and observed.state.running and context.node.probe.passes(observed.answer):
+            return
+        check.verify_package(context, package)
+        self.journal.step("redo_stop", rollback.stop)
+        forward = Forward(context, self.journal, context.look())
+        for action in (forward.install, forward.service, rollback.return_files, forward.reload, forward.start, forward.ready, forward.stay):
+            self.journal.step("redo_" + action.__name__, action)
+
+    def _reason(self, error):
+        # type: (Exception) -> str
+        """Return the error with its most relevant log line and no final period, and record the log tail."""
+        self.journal.record["reason"] = self.journal.record["reason"] or getattr(error, "facts", {}).get("reason", "")
+        if not isinstance(error, FleetError):
+            self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]
+            return "{0}: {1}".format(type(error).__name__, error)
+        lines = error.facts.get("log_tail") or []
+        self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
+        why = error_line(lines)
+        return str(error).rstrip(".") + ("; from its log: " + why if why else "")
+
+    def _end(self, outcome, error=""):
+        # type: (str, str) -> None
+        self.journal.attempt(self.context.snapshots.seal)
+        self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.context.copies.served()
+        self.journal.record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
+        self.journal.finish(outcome, error + "." if error and not error.endswith(".") else error)
