@@ -11,6 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import glob
 import os
 import re
 import shlex
@@ -23,6 +24,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 VARIABLE = re.compile(r"\$(?:\{(\w+)\}|(\w+))")
+UNIT_DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
+"""In order of precedence (systemd.unit(5))."""
 CLOCK_SLACK = 2.0
 """Seconds. The boot time, and so a process's start time, has a resolution of one second."""
 
@@ -39,11 +42,27 @@ def start_blockers(shown, root=""):
     return found
 
 
-def differences(shown, files, process, proc="/proc"):
-    # type: (Dict[str, str], List[str], Dict[str, Any], str) -> List[str]
+def drop_ins(shown, root=""):
+    # type: (Dict[str, str], str) -> Dict[str, str]
+    """Return the drop-ins that the unit has after a reload, by file name."""
+    patterns = [os.path.join(root + one, shown.get("Id", "") + ".d", "*.conf") for one in reversed(UNIT_DIRECTORIES)]
+    paths = [root + path for path in shown.get("DropInPaths", "").split()] + [path for one in patterns for path in glob.glob(one)]
+    return {os.path.basename(path): path for path in paths if os.path.exists(path)}
+
+
+def is_stale(shown, root=""):
+    # type: (Dict[str, str], str) -> bool
+    """NeedDaemonReload misses the drop-ins in a new directory."""
+    known = [os.path.basename(path) for path in shown.get("DropInPaths", "").split()]
+    new = [path for name, path in drop_ins(shown, root).items() if name not in known and os.path.getsize(path)]
+    return shown.get("NeedDaemonReload") == "yes" or bool(new)
+
+
+def differences(shown, files, process, proc="/proc", root=""):
+    # type: (Dict[str, str], List[str], Dict[str, Any], str, str) -> List[str]
     """Return how the next start would differ from the running process. files: the environment files."""
-    if shown.get("NeedDaemonReload") == "yes":
-        return ["its unit was changed since systemd read it (systemctl daemon-reload shows what that means)"]
+    if is_stale(shown, root):
+        return ["its unit or a drop-in was changed since the last systemctl daemon-reload"]
     directory = "{0}/{1}".format(proc, process["pid"])
     then = environment(shown.get("Environment", ""), files)
     found = list(_user(shown, process))

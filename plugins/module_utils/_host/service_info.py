@@ -101,7 +101,7 @@ def systemd_service(name, shown, processes, by_script, root=""):
         "scripts": by_script["scripts"],
         "restart": {
             "prevented": [] if generated else restart.start_blockers(first, root),
-            "differs": [text for one in served for text in restart.differences(first, environment_files, one, root + "/proc")],
+            "differs": [text for one in served for text in restart.differences(first, environment_files, one, root + "/proc", root)],
         },
     }
 

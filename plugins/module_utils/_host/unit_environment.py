@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import os
 import re
 
@@ -19,27 +18,23 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
-"""In order of precedence (systemd.unit(5))."""
-
 
 def at_next_start(unit, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Dict[str, str]
-    names = "Environment,EnvironmentFiles,EnvironmentFile,NeedDaemonReload"
-    shown = service_info.properties(run(["systemctl", "show", unit, "--property", names]).out)
-    if shown.get("NeedDaemonReload") == ["yes"]:
-        shown = _on_disk(unit, root) or shown
+    shown = service_info.properties(run(["systemctl", "show", unit, "--property", service_info.UNIT_PROPERTIES]).out)
+    first = {key: values[0] for key, values in shown.items()}
+    if restart.is_stale(first, root):
+        shown = _on_disk(first, root) or shown
     files = [root + path for path in service_info.unit_environment_files(shown, root)]
     of_manager = " ".join(run(["systemctl", "show-environment"]).out.splitlines())
     return dict(restart.environment(of_manager, []), **restart.environment(" ".join(shown.get("Environment", [])), files))
 
 
-def _on_disk(unit, root):
-    # type: (str, str) -> Dict[str, List[str]]
+def _on_disk(shown, root):
+    # type: (Dict[str, str], str) -> Dict[str, List[str]]
     """Return the properties that a reload would give, or {} if the unit is not in the usual places. An empty value resets a list."""
-    units = [path for path in (os.path.join(root + one, unit) for one in DIRECTORIES) if os.path.isfile(path)]
-    patterns = [os.path.join(root + one, unit + ".d", "*.conf") for one in reversed(DIRECTORIES)]
-    drop_ins = {os.path.basename(path): path for pattern in patterns for path in glob.glob(pattern)}
+    units = [path for path in (os.path.join(root + one, shown["Id"]) for one in restart.UNIT_DIRECTORIES) if os.path.isfile(path)]
+    drop_ins = restart.drop_ins(shown, root)
     found = {"Environment": [], "EnvironmentFile": []}  # type: Dict[str, List[str]]
     for path in units[:1] + [drop_ins[name] for name in sorted(drop_ins)]:
         text = procfs.read_text(path).replace("\\\n", " ")

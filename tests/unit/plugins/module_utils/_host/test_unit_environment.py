@@ -18,12 +18,14 @@ FILES = {
     "etc/systemd/system/db.service.d/b.conf": "[Service]\n# Environment=COMMENT=1\nEnvironment=AUTH=false\n",
     "etc/default/db": "FILE=file\n",
 }
+ON_DISK = {"AUTH": "false", "TWO": "a b"}
+LOADED = "DropInPaths=/etc/systemd/system/db.service.d/a.conf /etc/systemd/system/db.service.d/b.conf\n"
 
 
-@pytest.mark.parametrize(("is_stale", "expected"), [("no", {"AUTH": "true"}), ("yes", {"AUTH": "false", "TWO": "a b"})])
-def test_the_files_count_once_systemd_has_not_read_them(tmpdir, is_stale, expected):
+@pytest.mark.parametrize(("state", "expected"), [(LOADED, {"AUTH": "true"}), (LOADED + "NeedDaemonReload=yes", ON_DISK), ("", ON_DISK)])
+def test_the_files_count_if_systemd_has_not_read_them(tmpdir, state, expected):
     for name, text in FILES.items():
         tmpdir.join(name).write(text, ensure=True)
-    shown = "Environment=AUTH=true\nEnvironmentFiles=/etc/default/db (ignore_errors=yes)\nNeedDaemonReload=" + is_stale
+    shown = "Id=db.service\nEnvironment=AUTH=true\nEnvironmentFiles=/etc/default/db (ignore_errors=yes)\n" + state
     found = at_next_start("db.service", lambda argv: Result(0, "LANG=C\n" if "show-environment" in argv else shown, ""), str(tmpdir))
     assert found == dict(expected, LANG="C", FILE="file")

@@ -643,7 +643,7 @@ class TestFailure(object):
         host.behaviour[NEW] = CRASHES
         result = swap(host, rollback="manual")
         assert result["outcome"] == "failed" and host.version == NEW + "-1"
-        for words in ("influxdb 1.4.3-1 is installed", "not running", "not as before", host.path("state"), "state=restored"):
+        for words in ("influxdb 1.4.3-1 is installed", "not running", "not as before", host.path("state"), "dbfleet.upgrade.recover"):
             assert words in result["error"]
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
