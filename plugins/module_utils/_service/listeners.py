@@ -27,6 +27,11 @@ Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
 TABLES = (("tcp", "TCP", "0A"), ("tcp6", "TCP", "0A"), ("udp", "UDP", "07"), ("udp6", "UDP", "07"))
 """The file in /proc/net, its protocol, and the state of a socket that waits for clients."""
 HANDSHAKE_SECONDS = 5.0
+ANSWERS = (
+    (None, ("timed out",)),
+    ("tls", ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
+    ("plain", ("wrong version", "unknown protocol", "record layer", "packet length")),
+)  # type: Any
 
 
 def sockets_of(pid, proc="/proc"):
@@ -92,11 +97,11 @@ def by_name(sockets, configured, proc="/proc"):
     return {name: ", ".join(sorted(addresses)) for name, addresses in found.items()}
 
 
-def speaks_tls(listener):
-    # type: (Socket) -> Optional[bool]
-    """Return whether a port answers a TLS handshake in TLS, or None if it does not answer.
+def handshake(listener):
+    # type: (Socket) -> Optional[str]
+    """Return "tls" if a port completes a TLS handshake, "plain" if it answers otherwise, "ended" if it breaks off, and None for silence.
 
-    No request follows the handshake, so the certificate is not verified. An alert, as for a missing client certificate, is TLS too.
+    No request follows the handshake, so the certificate is not verified. A server that requires a client certificate may break off.
     """
     host = {"0.0.0.0": "127.0.0.1", "::": "127.0.0.1"}.get(listener.address, listener.address)
     try:
@@ -106,13 +111,9 @@ def speaks_tls(listener):
     try:
         context = tls_context(False)
         (context.wrap_socket(connection) if context else ssl.wrap_socket(connection)).close()
-    except ssl.SSLError as error:
+    except EnvironmentError as error:
         text = str(error).lower().replace("_", " ")
-        if "alert" in text or "unsupported protocol" in text:
-            return True
-        return False if any(sign in text for sign in ("wrong version", "unknown protocol", "record layer", "packet length")) else None
-    except EnvironmentError:
-        return None
+        return next((answer for answer, signs in ANSWERS if any(sign in text for sign in signs)), "ended")
     finally:
         connection.close()
-    return True
+    return "tls"

@@ -32,6 +32,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECRET_NAME = re.compile(r"secret|password|passphrase|token|cookie|credential|license-key", re.IGNORECASE)
+TLS = {"tls": rule.ON, "plain": rule.OFF, "ended": rule.FAILS}
 CONFIGURED = ("settings", "listeners", "tls", "anonymous")
 """The kinds that an edit of the configuration can change."""
 
@@ -162,8 +163,8 @@ class Observer(object):
         ports = self.tls_ports(found)
         texts = list(found.get("settings", {}).values()) + [procfs.read_text(path) for path in self.config_files()]
         configured = set(ports).union(int(number) for text in texts for number in re.findall(r"\b\d{4,5}\b", text))
-        answers = {one.port: listeners.speaks_tls(one) for one in sorted(sockets) if one.protocol == "TCP" and one.port in ports}
-        tls = {listeners.name_of("TCP", port): rule.ON if answer else rule.OFF for port, answer in answers.items() if answer is not None}
+        answers = {one.port: listeners.handshake(one) for one in sorted(sockets) if one.protocol == "TCP" and one.port in ports}
+        tls = {listeners.name_of("TCP", port): TLS[answer] for port, answer in answers.items() if answer}
         return {"listeners": listeners.by_name(sockets, configured), "tls": tls}
 
     def _anonymous(self):

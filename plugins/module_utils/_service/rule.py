@@ -8,7 +8,7 @@ An observation holds, for each kind that could be observed, a dictionary from na
 
     settings         the effective values; "defaults" holds those of the version
     listeners        "TCP port 8086": its addresses, separated by commas
-    tls              "TCP port 8086": ON or OFF
+    tls              "TCP port 8086": ON, OFF, or FAILS with an optional ": REASON"
     anonymous        a request without credentials: ALLOWED or REFUSED
     administrators   a user: ADMINISTRATOR
     logins           a user whose stored password hash the version cannot read: why
@@ -34,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 KINDS = ("settings", "listeners", "tls", "anonymous", "administrators", "logins", "jobs")
 ON, OFF, ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "on", "off", "allowed", "refused", "an administrator", "runs"
+FAILS = "handshake fails"
 SECRET = "secret "
 """Precedes the digest that stands for a secret value."""
 UNEXPECTED, ANNOUNCED, ACCEPTED, EDITED = "unexpected", "announced", "accepted", "edited"
@@ -94,8 +95,8 @@ def _matters(difference, before, after, same):
         return not (_is_default(side, name) or (value in _EMPTY and side.get("defaults", {}).get(name) != "true"))
     if kind == "settings":
         return not same(old, new)
-    if kind in ("tls", "anonymous"):
-        return None not in (old, new)
+    if kind in ("tls", "anonymous"):  # without TLS, a server may reject a handshake in several ways
+        return None not in (old, new) and (kind != "tls" or ON in (old, new))
     if kind == "logins":
         return old is None
     if kind == "jobs" and old is not None:
@@ -169,6 +170,7 @@ def forecast(now, predicted, announced=(), same=operator.eq):
     announced = list(announced)
     found = [one for one in differences(now, predicted, same) if not _is_announced(one, announced)]
     follows = [one for one in found if one.kind in ("listeners", "tls", "anonymous") and finding_id(one) == "service-changed"]
+    follows = [one for one in follows if not (one.after or "").startswith(FAILS)]
     defaults = [one for one in found if one.kind == "settings" and _is_default(now, one.name) and _is_default(predicted, one.name)]
     findings = blockers(one for one in found if one not in follows + defaults)
     if follows or defaults:

@@ -40,6 +40,8 @@ def ids(result):
         ("tls", "on", "off", "access-unencrypted"),
         ("tls", "off", "on", "service-changed"),
         ("tls", "on", None, None),
+        ("tls", "on", "handshake fails", "service-changed"),
+        ("tls", "off", "handshake fails", None),
         ("anonymous", "refused", "allowed", "access-anonymous"),
         ("anonymous", "allowed", "refused", "service-changed"),
         ("administrators", None, rule.ADMINISTRATOR, "access-administrators"),
