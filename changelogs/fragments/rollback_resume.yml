@@ -3,6 +3,10 @@ minor_changes:
   - influxdb, influxdb_enterprise, cloudant_db - if the old version does not start in a requested rollback, the node returns to the version that served
     (``roll_forward`` of ``node_swap``).
 bugfixes:
+  - cloudant_db role - preflight names ports whose settings wait for a restart, TLS files that the server can no longer read, deleted values that
+    3.4 takes from an earlier file again, and ``simple+pbkdf2`` passwords in a rollback from 3.5 to 3.4.
+  - A TLS port whose handshake fails after a change fails the service comparison.
+  - The finding ``restart-differs`` missed a systemd drop-in in a new directory.
   - influxdb role - a bind address that the host has lost, or a Unix socket in a missing directory, is found before the stop (``restart-fails``).
   - influxdb role - the service prediction includes edits of the unit and its environment files that wait for a restart.
   - cloudant_db, influxdb_enterprise - ``rollback`` refused a node with an interrupted change (``swap-unfinished``) unless ``fleet_target_version``

@@ -18,23 +18,32 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-UNREADABLE = u"hashed with {0}, which needs CouchDB 3.4"
+DIGESTS_SINCE, WRAPPED_SINCE = (3, 4), (3, 5)
+"""The first versions that read PBKDF2 with other digests than SHA-1, and the scheme simple+pbkdf2."""
+UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
 
 
-def of_administrators(settings):
-    # type: (Dict[Tuple[str, str], str]) -> Dict[str, str]
+def reads_fewer(version, other):
+    # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
+    return any(version < since <= other for since in (DIGESTS_SINCE, WRAPPED_SINCE))
+
+
+def of_administrators(settings, version):
+    # type: (Dict[Tuple[str, str], str], Tuple[int, ...]) -> Dict[str, str]
     """An old version takes such a hash for the password itself. The rollback respells those of SHA-1."""
     found = {key: re.match(r"-pbkdf2:(sha\d+)-", value) for (section, key), value in settings.items() if section == "admins"}
-    return {name: UNREADABLE.format(match.group(1)) for name, match in found.items() if match}
+    return {name: UNREADABLE.format(match.group(1), DIGESTS_SINCE) for name, match in found.items() if match and version < DIGESTS_SINCE}
 
 
-def of_users(client, database):
-    # type: (Any, str) -> Dict[str, str]
+def of_users(client, database, version):
+    # type: (Any, str, Tuple[int, ...]) -> Dict[str, str]
     if client.find(url_path(database)) is None:
         return {}
     found = {}
     for user in documents(client, database):
-        scheme, function = user.get("password_scheme"), user.get("pbkdf2_prf", "sha")
-        if scheme == "simple+pbkdf2" or (scheme == "pbkdf2" and function != "sha"):
-            found[user["_id"].partition(":")[2]] = UNREADABLE.format(function if scheme == "pbkdf2" else scheme)
+        name, scheme, function = user["_id"].partition(":")[2], user.get("password_scheme"), user.get("pbkdf2_prf", "sha")
+        if scheme == "simple+pbkdf2" and version < WRAPPED_SINCE:
+            found[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
+        elif scheme == "pbkdf2" and function != "sha" and version < DIGESTS_SINCE:
+            found[name] = UNREADABLE.format(function, DIGESTS_SINCE)
     return found

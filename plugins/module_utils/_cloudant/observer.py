@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
     jobs,
     live_file,
     logins,
+    ports,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
     FORMATS,
@@ -29,14 +30,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_sett
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import (
     LOCAL_ALIAS,
-    NODE_PROXY,
     connect_locally,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer, conceal, digest
 
 try:
@@ -50,6 +52,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PUBLIC, FOR_ADMINISTRATORS = ("/", "/_up"), ("/_all_dbs", "/_active_tasks")
 """The requests made without credentials. Access to each database is compared through its _security."""
+DELETED = "(deleted)"
 NO_SETTINGS = ("admins", "features", "vendor")
 _LISTENING = r"\] (bind_address|port|additional_port|enable|httpsd)$|^(vm\.args|environment) "
 _ADMITTING = r"\] (require_valid_user\w*|admin_only_all_dbs|authentication_handlers)$"
@@ -151,7 +154,7 @@ class CouchdbObserver(CloudantObserver):
         default_ini, texts = self._files()
         saved = ini.effective([default_ini] + texts, version)
         self._live = self._reported() if version >= LOCAL_ALIAS else saved
-        found = _described(self._live, default_ini, version)
+        found = _described(_with_deletions(self._live, texts, version), default_ini, version)
         found["settings"].update(erlang.settings(arguments), **self._environment())
         return dict(
             found,
@@ -184,15 +187,16 @@ class CouchdbObserver(CloudantObserver):
 
     def _logins(self):
         # type: () -> Found
-        """Only a rollback across 3.4 can lock users out, so no other change reads all users."""
-        if self.client.api() < READS_BOTH <= tuple(self.baseline.get("version", ())):
-            return self._in_service(self._unreadable, "logins")
+        """Only a rollback to a version with fewer kinds of hash can lock users out, so no other change reads all users."""
+        version = self.client.api()
+        if logins.reads_fewer(version, tuple(self.baseline.get("version", ()))):
+            return self._in_service(lambda: self._unreadable(version), "logins")
         return {"logins": {}}
 
-    def _unreadable(self):
-        # type: () -> Found
+    def _unreadable(self, version):
+        # type: (Version) -> Found
         database = self._live.get(("chttpd_auth", "authentication_db"), "_users")
-        return {"logins": dict(native(logins.of_users(self.client, database)), **logins.of_administrators(self._live))}
+        return {"logins": dict(native(logins.of_users(self.client, database, version)), **logins.of_administrators(self._live, version))}
 
     def predict(self, now):
         # type: (Found) -> Found
@@ -203,12 +207,26 @@ class CouchdbObserver(CloudantObserver):
         default_ini = self._target_defaults(target < version) or current
         formats = FORMATS_TEXT if version < READS_BOTH <= target else ""
         expected = ini.effective([default_ini, formats] + texts, target)
-        found = _described(expected, default_ini, target)
+        found = _described(_with_deletions(expected, texts, target), default_ini, target)
         found["settings"].update(self._next_runtime(now))
-        found.update(_consequences(now, (self._live, version), (expected, target)))
+        if "anonymous" in now:
+            found["anonymous"] = _next_access(now["anonymous"], (self._live, version), (expected, target))
+        if "listeners" in now:
+            found["listeners"] = ports.at_next_start(now["listeners"], expected, target, found["settings"])
+            found["tls"] = dict(now["tls"], **self._next_tls(expected))
         if "jobs" in now:
             found["jobs"] = jobs.after_restart(now)
-        return dict(found, **(self._unreadable() if target < READS_BOTH <= version else {}))
+        return dict(found, **(self._unreadable(target) if logins.reads_fewer(target, version) else {}))
+
+    def _next_tls(self, settings):
+        # type: (Settings) -> Dict[str, str]
+        """The running server has its key in memory. The next one opens the port even if it cannot read the files."""
+        port, process = ports.tls_port(settings), self.processes[0]
+        for path in filter(None, [settings.get(("ssl", key)) for key in ports.TLS_FILES] if port else []):
+            test = ["test", "-r", os.path.join(os.path.dirname(self.etc.rstrip("/")), path)]
+            if port and run_command(test, account=account_for(process["exe"], process)).rc:
+                return {port: "{0}: the user {1} cannot read {2}".format(rule.FAILS, process["user"], path)}
+        return {}
 
     def _next_runtime(self, now):
         # type: (Found) -> Dict[str, str]
@@ -251,7 +269,7 @@ class CouchdbObserver(CloudantObserver):
 
 def _administrators(settings):
     # type: (Settings) -> Dict[str, str]
-    return {key: rule.ADMINISTRATOR for section, key in settings if section == "admins"}
+    return {key: rule.ADMINISTRATOR for (section, key), value in settings.items() if section == "admins" and value != DELETED}
 
 
 def _labelled(settings):
@@ -261,6 +279,13 @@ def _labelled(settings):
         for name, value in settings.items()
         if name[0] not in NO_SETTINGS and name[1] != config.FLAG
     }
+
+
+def _with_deletions(settings, texts, version):
+    # type: (Settings, List[str], Version) -> Settings
+    """Mark the keys that a later file unsets. The default does not describe them, because default.ini may only have an example."""
+    deleted = set(ini.effective(texts, ini.NO_DELETION)) - set(ini.effective(texts, version))
+    return dict([(name, DELETED) for name in deleted] + list(settings.items()))
 
 
 def _described(settings, default_ini, version):
@@ -275,19 +300,11 @@ def _described(settings, default_ini, version):
     }
 
 
-def _consequences(now, old, new):
-    # type: (Found, Tuple[Settings, Version], Tuple[Settings, Version]) -> Found
-    """Return the access and the listeners that follow from other settings or another version."""
-    access, ports = dict(now.get("anonymous", {})), dict(now.get("listeners", {}))
-    for path in PUBLIC + FOR_ADMINISTRATORS:
-        if _is_open(path, *old) != _is_open(path, *new):
-            access["GET " + path] = rule.ALLOWED if _is_open(path, *new) else rule.REFUSED
-    address = new[0].get(("chttpd", "bind_address"), "")
-    if address != old[0].get(("chttpd", "bind_address"), ""):
-        ports[listeners.name_of("TCP", new[0].get(("chttpd", "port"), 5984))] = address.replace("any", "0.0.0.0")
-    if old[1] < NODE_PROXY <= new[1]:
-        ports.pop(listeners.name_of("TCP", old[0].get(("httpd", "port"), 5986)), None)
-    return {kind: found for kind, found in (("anonymous", access), ("listeners", ports)) if kind in now}
+def _next_access(access, old, new):
+    # type: (Dict[str, str], Tuple[Settings, Version], Tuple[Settings, Version]) -> Dict[str, str]
+    """Return the access as observed, except where other settings or another version change it."""
+    changing = [path for path in PUBLIC + FOR_ADMINISTRATORS if _is_open(path, *old) != _is_open(path, *new)]
+    return dict(access, **{"GET " + path: rule.ALLOWED if _is_open(path, *new) else rule.REFUSED for path in changing})
 
 
 def _is_open(path, settings, version):

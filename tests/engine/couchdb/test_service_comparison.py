@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+import getpass
 import os
+import shutil
+from pathlib import Path
 
 import pytest
 
@@ -16,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import ba
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from dbfleet_lab import loopback
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.couch_binaries import NEW, OLD, fetch
 from dbfleet_lab.shell import wait_until
@@ -125,6 +129,29 @@ def test_changed_defaults_are_named_where_they_apply(new, tmp_path):
     assert '[jwt_auth] required_claims: "" -> exp' in named and "max_dbs_open" not in named
 
 
+def test_ports_and_keys_that_only_a_restart_reads_are_predicted(start_couchdb, tmp_path):
+    server, key = start_couchdb(NEW), tmp_path / "key.pem"
+    service, (secure, metrics) = Service(server, tmp_path), loopback.ports(2)
+    shutil.copy(Path(__file__).parents[2] / "fixtures/ready/server.pem", key)
+    tls = {"enable": "true", "port": secure, "cert_file": key, "key_file": key}
+    server.configure({"ssl": tls, "prometheus": {"additional_port": "true", "port": metrics}})
+    server.start()
+    assert service.predict(NEW) == {}
+    service.record()
+
+    server.put(f"{CONFIG}/prometheus/bind_address", "0.0.0.0")
+    assert f"TCP port {metrics}: 127.0.0.1 -> 0.0.0.0" in service.predict(NEW)["access-network"]
+    server.put(f"{CONFIG}/prometheus/bind_address", "127.0.0.1")
+
+    key.unlink()
+    assert (
+        f"on -> handshake fails: the user {getpass.getuser()} cannot read {key}"
+        in service.predict(NEW)["service-changed"]
+    )
+    server.start()
+    assert f"TLS on TCP port {secure}: on -> handshake fails" in service.compare()["service-changed"]
+
+
 def test_hashes_that_the_old_version_cannot_check_are_named(new, tmp_path):
     hashed = {
         "type": "user",
@@ -136,12 +163,15 @@ def test_hashes_that_the_old_version_cannot_check_are_named(new, tmp_path):
     }
     for name, function in (("ann", "sha"), ("b&ö", "sha256"), ("cy", "sha512")):
         new.post("/_users", {"_id": f"org.couchdb.user:{name}", "name": name, "pbkdf2_prf": function, **hashed})
+    new.post("/_users", {"_id": "org.couchdb.user:di", "name": "di", **hashed, "password_scheme": "simple+pbkdf2"})
     client = Observer(Service(new, tmp_path).params, {}).client
     assert list(paging.documents(client, "_users", 1)) == list(paging.documents(client, "_users"))
-    assert sorted(logins.of_users(client, "_users")) == ["b&ö", "cy"]
-    assert logins.of_users(client, "missing") == {}
+    assert sorted(logins.of_users(client, "_users", (3, 3))) == ["b&ö", "cy", "di"]
+    assert logins.of_users(client, "_users", (3, 4)) == {"di": "hashed with simple+pbkdf2, which needs CouchDB 3.5"}
+    assert [logins.reads_fewer(version, (3, 5, 2)) for version in ((3, 4, 3), (3, 5, 0))] == [True, False]
+    assert logins.of_users(client, "missing", (3, 3)) == {}
     administrators = {("admins", "a"): "-pbkdf2:sha-0,s,1", ("admins", "b"): "-pbkdf2:sha256-0,s,1"}
-    assert list(logins.of_administrators(administrators)) == ["b"]
+    assert list(logins.of_administrators(administrators, (3, 3))) == ["b"]
 
 
 @pytest.mark.extra
