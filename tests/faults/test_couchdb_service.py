@@ -247,3 +247,29 @@ def test_users_log_in_on_every_node_of_a_mixed_cluster(fleet: Start) -> None:
         passed(three, roll_back(three, "--limit", "db1"), FIRST)
     assert logs_in(three, "ann")
     noticed_nothing(load, three.couches())
+
+
+@needs_vendor
+def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
+    one = start(fleet, MIDDLE)
+    passed(one, upgrade(one, LAST), LAST)
+    couch, config = one.couch("db1"), ("_node", "_local", "_config")
+    hashed = {
+        "password_scheme": "simple+pbkdf2",
+        "pbkdf2_prf": "sha256",
+        "derived_key": "00",
+        "salt": "s",
+        "iterations": 9,
+    }
+    user = {"name": "old", "roles": [], "type": "user", **hashed}
+    couch.put("_users", "org.couchdb.user:old", body=user)
+    assert "simple+pbkdf2, which needs CouchDB 3.5" in findings(roll_back(one, "--check"))["logins-lost"]
+
+    couch.put(*config, "uuids", "algorithm", body="uuid_v7")
+    failed = roll_back(one, fleet_accept=["logins-lost"])
+    assert "unknown_uuid_algorithm" in failed.text and "The new version serves again" in failed.text, failed.text[
+        -6000:
+    ]
+    is_whole(one, LAST)
+    couch.put(*config, "uuids", "algorithm", body="random")
+    passed(one, roll_back(one, fleet_accept=["logins-lost"]), MIDDLE)

@@ -7,6 +7,9 @@
 from __future__ import annotations
 
 import pytest
+from conftest import packages
+
+from dbfleet_lab import genuine
 
 CONFIG = "/etc/influxdb/influxdb.conf"
 ADMIN = {"influxdb_admin_user": "boss", "influxdb_admin_password": "boss-password"}
@@ -165,3 +168,45 @@ def test_a_swap_that_ended_with_the_host_is_finished_and_verified(fleet):
     again = one.run()
     assert again.code == 0, again.text
     assert (again.statuses(), again.nodes["influx1"]["data"]) == ({"influx1": "done"}, "same")
+
+
+@pytest.mark.skipif(not {"1.8.10", "1.12.4"} <= set(genuine.versions("influxdb")), reason="needs the vendor's packages")
+def test_what_only_the_newer_version_can_do(fleet):
+    one = fleet("--version", "1.8.10")
+    target = {
+        "fleet_target_version": "1.12.4",
+        "fleet_package": {"file": str(packages() / "influxdb_1.12.4_amd64.deb")},
+    }
+    set_http(one, 'bind-socket = "/run/own/influxdb.sock"')
+    one.sh("influx1", "install -d -o influxdb /run/own")
+    set_http(one, "unix-socket-enabled = true")
+    one.sh("influx1", "mv /run/own /run/gone")
+    assert "/run/own/influxdb.sock cannot be created" in " ".join(one.run("--check", **target).text.split())
+    one.sh("influx1", "mv /run/gone /run/own")
+    run = one.run(**target)
+    assert run.code == 0, run.text
+
+    select = "SELECT count_hll(sum_hll(v)) INTO hll FROM m GROUP BY time(1h)"
+    for statement in (
+        "DATABASE new WITH DURATION 30d FUTURE LIMIT 1h",
+        f"CONTINUOUS QUERY hll ON new BEGIN {select} END",
+    ):
+        one.sh("influx1", f"{QUERY}'q=CREATE {statement}'")
+    refused = roll_back(one)
+    assert "undefined function count_hll" in refused.text and "future_write_limit: 1h0m0s" in refused.text, refused.text
+    assert one.version("influx1") == "1.12.4"
+
+    # The start script of 1.8 cannot parse this address, and waits forever.
+    one.sh("influx1", f"{QUERY}'q=DROP DATABASE new'")
+    set_http(one, 'bind-address = "[::]:8086"')
+    with one.writer("influx1") as writer:
+        failed = roll_back(one)
+    assert "The new version serves again" in failed.text, failed.text
+    assert (one.version("influx1"), one.sh("influx1", "systemctl is-active influxdb"), writer.lost()) == (
+        "1.12.4",
+        "active",
+        [],
+    )
+    one.sh("influx1", f"sed -i '/::.:8086/d' {CONFIG}; {RESTART}")
+    back = roll_back(one)
+    assert (back.code, back.nodes["influx1"]["data"], one.version("influx1")) == (0, "same", "1.8.10"), back.text
