@@ -191,6 +191,15 @@ def test_the_baseline_of_an_unverified_restart_is_kept(service):
     assert service.call("compared")["changes"] == []
 
 
+def test_an_edit_after_an_unverified_restart_stays_an_edit_once_it_is_staged(service):
+    service.call("recorded")
+    (service.directory / "swap").mkdir()
+    (service.directory / "swap" / "before.json").write_text("{}")
+    service.restart(by_operator=True, http={"max-row-limit": 5})
+    service.call("recorded", target={"config": str(service.server.config_file)})
+    assert [one["status"] for one in service.call("compared")["changes"]] == ["edited"]
+
+
 @pytest.mark.parametrize(
     ("old", "new", "state"),
     [(".rollup ", ".select ", "does not parse: found SELECT"), ("mean(", "newer(", "fails: undefined function")],

@@ -51,7 +51,8 @@ def record(observer_class, params, check_mode):
         observation["pending"] = observer.pending_edits(observation, os.path.getmtime(run_lock))
     has_begun = os.path.exists(os.path.join(params["backup_dir"], "swap", "before.json"))
     if earlier and not earlier["verified"] and has_begun and earlier["observation"]["process"] != observation["process"]:
-        observation = earlier["observation"]
+        was_edited = observer_class(params, earlier["observation"]).files_were_edited(observation)
+        observation = dict(earlier["observation"], pending=was_edited)  # a file that is staged now includes that edit
         announced = announced + [one for one in earlier["announced"] if one not in announced]
     if (params["target"] or {}).get("config"):
         observation["staged"] = digest(procfs.read_text(params["target"]["config"]))
