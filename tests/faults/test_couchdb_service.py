@@ -263,7 +263,7 @@ def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
     }
     user = {"name": "old", "roles": [], "type": "user", **hashed}
     couch.put("_users", "org.couchdb.user:old", body=user)
-    assert "simple+pbkdf2, which needs CouchDB 3.5" in findings(roll_back(one, "--check"))["logins-lost"]
+    assert "simple+pbkdf2, which needs CouchDB 3.5" in findings(roll_back(one))["logins-lost"]
 
     couch.put(*config, "uuids", "algorithm", body="uuid_v7")
     failed = roll_back(one, fleet_accept=["logins-lost"])

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import random
+import re
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -138,6 +139,7 @@ class Player:
         if reached and run.code != 0:
             wait_for_workers(self.fleet)
             change.maybe_verified = {name for name, version in self._versions().items() if version == change.target}
+            change.maybe_verified.update(re.findall(r"(?m)^(\S+) +verify +ok", run.text))  # it may still be booting
             if interruption.moment in SWAP_STEPS:
                 change.maybe_verified.discard(interruption.host.name)
             self.interrupted = change
