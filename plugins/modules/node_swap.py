@@ -348,7 +348,7 @@ options:
   roll_forward:
     description:
       - With O(state=restored), return to the new version if the old one cannot be installed or does not start. The task still fails.
-      - The new version must have been serving, and its package must still be where the upgrade found it, or be given as O(package). A
+      - The new version must have been serving, and its package must be O(package), or in the directory of O(rollback_package). A
         rollback that has restored earlier data is not reversed.
     type: bool
     default: false

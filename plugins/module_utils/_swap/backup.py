@@ -58,8 +58,7 @@ class Backup(object):
         # type: () -> Dict[str, Any]
         """Return the state recorded before any change, or {}. It is cached, because it is read often during downtime.
 
-        Keys: taken (epoch), package, new_package, enabled, put_back, directories, files, beside (package manager leftovers), service (its
-        files), keep.
+        Keys: taken (epoch), package, enabled, put_back, directories, files, beside (package manager leftovers), service (its files), keep.
         """
         self._before = self._before or read_json(self._path("before.json"))
         return self._before

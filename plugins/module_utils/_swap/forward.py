@@ -92,7 +92,6 @@ class Forward(object):
         version = self.observed.installed.version if self.install_due else self.context.old_version() or self.observed.installed.version
         package = {"name": self.context.package_name(), "version": version}
         facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
-        facts["new_package"] = dict(self.request.package._asdict())
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
         facts.update(self.context.service_state.facts(package["name"]))
         self.context.conffiles.save(self.context.package_names())

@@ -8,14 +8,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Forward
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import package_from
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Package
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
 
 try:
@@ -91,19 +93,28 @@ class Swap(object):
 
     def _reinstall(self, rollback):
         # type: (Rollback) -> None
-        context = self.context
-        package = context.request.package or package_from(context.copies.before().get("new_package"))
-        if not package:
-            raise FleetError("an earlier release made the upgrade, and did not record its package")
-        context.request = context.request._replace(package=package)
-        observed = context.look()
-        if observed.installed == Installed(package.version, True) and observed.state.running and context.node.probe.passes(observed.answer):
+        context, observed = self.context, self.context.look()
+        if observed.installed == self.observed.installed and observed.state.running and context.node.probe.passes(observed.answer):
             return
-        check.verify_package(context, package)
+        context.request = context.request._replace(package=context.request.package or self._staged(self.observed.installed.version))
+        check.verify_package(context, context.request.package)
         self.journal.step("redo_stop", rollback.stop)
         forward = Forward(context, self.journal, context.look())
         for action in (forward.install, forward.service, rollback.return_files, forward.reload, forward.start, forward.ready, forward.stay):
             self.journal.step("redo_" + action.__name__, action)
+
+    def _staged(self, version):
+        # type: (str) -> Package
+        """Find a version's package beside the old one."""
+        name, old = self.context.package_name(), self.context.request.rollback_package
+        directory, suffix = (os.path.dirname(old.path), os.path.splitext(old.path)[1]) if old else ("", "")
+        for path in [os.path.join(directory, one) for one in list_dir(directory) if one.endswith(suffix)] if old else []:
+            try:
+                if self.context.node.packages.fields(path) == Fields(name, version):
+                    return Package(path, name, version, None)
+            except FleetError:  # not a package
+                continue
+        raise FleetError("the package of {0} {1} is no longer beside the old one".format(name, version))
 
     def _reason(self, error):
         # type: (Exception) -> str

@@ -65,7 +65,7 @@ def test_without_the_new_package_the_error_says_so(host):
     request = swaps.request_for(host, run="later", **REQUESTED)
     os.unlink(host.path("stage", "new.deb"))
     result = swaps.call_for(host, request).perform(20.0)
-    assert result["outcome"] == "failed" and "new.deb does not exist" in result["error"]
+    assert result["outcome"] == "failed" and "influxdb 1.4.3-1 is no longer beside the old one" in result["error"]
 
 
 @pytest.mark.parametrize(("state", "check"), [("restored", swaps.assert_old), ("swapped", swaps.assert_new)])
