@@ -46,6 +46,10 @@ class CouchDB(Product):
         for host in self.hosts:
             # The model tries former passwords, which locks a user out from 3.4 on.
             self._node(host).put(*CONFIG, "chttpd_auth_lockout", "threshold", body="100000")
+            if len(self.hosts) > 1:
+                # After its peers have restarted, a node can miss a password change until the cached user expires.
+                self._node(host).put(*CONFIG, "chttpd_auth_cache", "max_lifetime", body="5000")
+                self.restart(host)
         self._client().put(DATABASE)
         view = {"map": "function (doc) { emit(doc.value % 10, doc.value); }", "reduce": "_count"}
         self._client().put(DATABASE, "_design/values", body={"views": {"all": view}})
