@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
 except ImportError:  # Python 2.7 on the node has no typing

@@ -13,7 +13,7 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, ini
 
 try:
-    from typing import Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Iterator, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -30,7 +30,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.ce
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, Iterator, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

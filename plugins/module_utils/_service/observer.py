@@ -27,7 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -4,6 +4,9 @@
 
 """The service that applications get from the new cluster: functions, jobs, logins and settings."""
 
+# Some migrations go from the new version to the old one.
+# pylint: disable=arguments-out-of-order
+
 from __future__ import annotations
 
 import hashlib
