@@ -17,6 +17,7 @@ import struct
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import tls_context
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import ALERT, FAILS, OFF, ON, is_loopback
 
 try:
     from typing import Any, Dict, Optional, Set  # noqa: F401 (read by type comments)
@@ -29,8 +30,9 @@ TABLES = (("tcp", "TCP", "0A"), ("tcp6", "TCP", "0A"), ("udp", "UDP", "07"), ("u
 HANDSHAKE_SECONDS = 5.0
 ANSWERS = (
     (None, ("timed out",)),
-    ("tls", ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
-    ("plain", ("wrong version", "unknown protocol", "record layer", "packet length")),
+    (ON, ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
+    (OFF, ("wrong version", "unknown protocol", "record layer", "packet length")),
+    (ALERT, ("alert",)),
 )  # type: Any
 
 
@@ -76,11 +78,6 @@ def name_of(protocol, port):
     return "{0} port {1}".format(protocol, port)
 
 
-def is_loopback(address):
-    # type: (str) -> bool
-    return address in ("::1", "localhost") or address.startswith("127.")
-
-
 def by_name(sockets, configured, proc="/proc"):
     # type: (Set[Socket], Set[int], str) -> Dict[str, str]
     """Return the addresses of each port. configured: the numbers in the settings.
@@ -99,9 +96,9 @@ def by_name(sockets, configured, proc="/proc"):
 
 def handshake(listener):
     # type: (Socket) -> Optional[str]
-    """Return "tls" if a port completes a TLS handshake, "plain" if it answers otherwise, "ended" if it breaks off, and None for silence.
+    """Return ON if a port completes a TLS handshake, OFF if it answers otherwise, ALERT or FAILS if it breaks off, and None for silence.
 
-    No request follows the handshake, so the certificate is not verified. A server that requires a client certificate may break off.
+    No request follows the handshake, so the certificate is not verified.
     """
     host = {"0.0.0.0": "127.0.0.1", "::": "127.0.0.1"}.get(listener.address, listener.address)
     try:
@@ -113,7 +110,7 @@ def handshake(listener):
         (context.wrap_socket(connection) if context else ssl.wrap_socket(connection)).close()
     except EnvironmentError as error:
         text = str(error).lower().replace("_", " ")
-        return next((answer for answer, signs in ANSWERS if any(sign in text for sign in signs)), "ended")
+        return next((answer for answer, signs in ANSWERS if any(sign in text for sign in signs)), FAILS)
     finally:
         connection.close()
-    return "tls"
+    return ON

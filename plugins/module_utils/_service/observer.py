@@ -32,7 +32,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECRET_NAME = re.compile(r"secret|password|passphrase|token|cookie|credential|license-key", re.IGNORECASE)
-TLS = {"tls": rule.ON, "plain": rule.OFF, "ended": rule.FAILS}
 CONFIGURED = ("settings", "listeners", "tls", "anonymous")
 """The kinds that an edit of the configuration can change."""
 
@@ -164,7 +163,7 @@ class Observer(object):
         texts = list(found.get("settings", {}).values()) + [procfs.read_text(path) for path in self.config_files()]
         configured = set(ports).union(int(number) for text in texts for number in re.findall(r"\b\d{4,5}\b", text))
         answers = {one.port: listeners.handshake(one) for one in sorted(sockets) if one.protocol == "TCP" and one.port in ports}
-        tls = {listeners.name_of("TCP", port): TLS[answer] for port, answer in answers.items() if answer}
+        tls = {listeners.name_of("TCP", port): answer for port, answer in answers.items() if answer}
         return {"listeners": listeners.by_name(sockets, configured), "tls": tls}
 
     def _anonymous(self):

@@ -24,7 +24,6 @@ import operator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import MASK, mask_logins
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import is_loopback
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
 
 try:
@@ -33,8 +32,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KINDS = ("settings", "listeners", "tls", "anonymous", "administrators", "logins", "jobs")
-ON, OFF, ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "on", "off", "allowed", "refused", "an administrator", "runs"
-FAILS = "handshake fails"
+ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "allowed", "refused", "an administrator", "runs"
+ON, OFF, FAILS = "on", "off", "handshake fails"
+ALERT = FAILS + ": the server sends a TLS alert"
+"""The port uses TLS, and may require a client certificate. A port that only closes the connection may not use it at all."""
 SECRET = "secret "
 """Precedes the digest that stands for a secret value."""
 UNEXPECTED, ANNOUNCED, ACCEPTED, EDITED = "unexpected", "announced", "accepted", "edited"
@@ -96,7 +97,7 @@ def _matters(difference, before, after, same):
     if kind == "settings":
         return not same(old, new)
     if kind in ("tls", "anonymous"):  # without TLS, a server may reject a handshake in several ways
-        return None not in (old, new) and (kind != "tls" or ON in (old, new))
+        return None not in (old, new) and (kind != "tls" or ON in (old, new) or (old, new) == (ALERT, OFF))
     if kind == "logins":
         return old is None
     if kind == "jobs" and old is not None:
@@ -123,6 +124,11 @@ def finding_id(difference):
         "jobs": old is not None and "jobs-stopped",
     }  # type: Dict[str, Any]
     return wider.get(kind) or "service-changed"
+
+
+def is_loopback(address):
+    # type: (str) -> bool
+    return address in ("::1", "localhost") or address.startswith("127.")
 
 
 def _listens_wider(old, new):

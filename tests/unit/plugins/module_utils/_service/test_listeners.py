@@ -11,8 +11,19 @@ __metaclass__ = type
 import contextlib
 import os
 import socket
+import threading
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import Socket, by_name, sockets_of
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import (
+    Socket,
+    by_name,
+    handshake,
+    sockets_of,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import ALERT, FAILS, OFF
+
+HANDSHAKE_FAILURE = b"\x15\x03\x03\x00\x02\x02\x28"
 
 
 def test_the_sockets_of_a_process_are_found():
@@ -37,3 +48,17 @@ def test_ports_that_the_kernel_chose_have_no_number(tmp_path):
         "TCP port 40000": "127.0.0.1",
         "TCP port chosen at startup": "0.0.0.0",
     }
+
+
+@pytest.mark.parametrize(("answer", "expected"), [(HANDSHAKE_FAILURE, ALERT), (b"", FAILS), (b"HTTP/1.1 400 Bad\r\n\r\n", OFF)])
+def test_a_tls_alert_differs_from_a_closed_connection(answer, expected):
+    def serve():
+        with contextlib.closing(server.accept()[0]) as connection:
+            connection.recv(65536)
+            connection.sendall(answer)
+
+    with contextlib.closing(socket.socket()) as server:
+        server.bind(("127.0.0.1", 0))
+        server.listen(1)
+        threading.Thread(target=serve).start()
+        assert handshake(Socket("TCP", *server.getsockname())) == expected

@@ -42,6 +42,8 @@ def ids(result):
         ("tls", "on", None, None),
         ("tls", "on", "handshake fails", "service-changed"),
         ("tls", "off", "handshake fails", None),
+        ("tls", "handshake fails", "off", None),
+        ("tls", rule.ALERT, "off", "access-unencrypted"),
         ("anonymous", "refused", "allowed", "access-anonymous"),
         ("anonymous", "allowed", "refused", "service-changed"),
         ("administrators", None, rule.ADMINISTRATOR, "access-administrators"),
