@@ -106,7 +106,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse, unit_properties
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse, service_environment
 
 
 def main():
@@ -122,7 +122,7 @@ def main():
         "timeout": {"type": "int", "default": 60},
     }
     module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
-    run(module, lambda: rehearse(module.params, unit_properties, time.time, time.sleep))
+    run(module, lambda: rehearse(module.params, service_environment(module.params), time.time, time.sleep))
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.paging import documents
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 
@@ -18,21 +19,21 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DIGESTS_SINCE, WRAPPED_SINCE = (3, 4), (3, 5)
-"""The first versions that read PBKDF2 with other digests than SHA-1, and the scheme simple+pbkdf2."""
+WRAPPED_SINCE = (3, 5)
+"""The first version that reads the scheme simple+pbkdf2."""
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
 
 
 def reads_fewer(version, other):
     # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
-    return any(version < since <= other for since in (DIGESTS_SINCE, WRAPPED_SINCE))
+    return any(version < since <= other for since in (READS_BOTH, WRAPPED_SINCE))
 
 
 def of_administrators(settings, version):
     # type: (Dict[Tuple[str, str], str], Tuple[int, ...]) -> Dict[str, str]
     """An old version takes such a hash for the password itself. The rollback respells those of SHA-1."""
     found = {key: re.match(r"-pbkdf2:(sha\d+)-", value) for (section, key), value in settings.items() if section == "admins"}
-    return {name: UNREADABLE.format(match.group(1), DIGESTS_SINCE) for name, match in found.items() if match and version < DIGESTS_SINCE}
+    return {name: UNREADABLE.format(match.group(1), READS_BOTH) for name, match in found.items() if match and version < READS_BOTH}
 
 
 def of_users(client, database, version):
@@ -44,6 +45,6 @@ def of_users(client, database, version):
         name, scheme, function = user["_id"].partition(":")[2], user.get("password_scheme"), user.get("pbkdf2_prf", "sha")
         if scheme == "simple+pbkdf2" and version < WRAPPED_SINCE:
             found[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
-        elif scheme == "pbkdf2" and function != "sha" and version < DIGESTS_SINCE:
-            found[name] = UNREADABLE.format(function, DIGESTS_SINCE)
+        elif scheme == "pbkdf2" and function != "sha" and version < READS_BOTH:
+            found[name] = UNREADABLE.format(function, READS_BOTH)
     return found

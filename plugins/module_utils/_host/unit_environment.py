@@ -23,6 +23,8 @@ def at_next_start(unit, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Dict[str, str]
     shown = service_info.properties(run(["systemctl", "show", unit, "--property", service_info.UNIT_PROPERTIES]).out)
     first = {key: values[0] for key, values in shown.items()}
+    if not first.get("Id"):  # no systemd
+        return {}
     if restart.is_stale(first, root):
         shown = _on_disk(first, root) or shown
     files = [root + path for path in service_info.unit_environment_files(shown, root)]

@@ -22,8 +22,8 @@ INTERNAL = "_internal"
 """The server's own monitoring database, which is not user data."""
 
 WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
-WRITE_LIMITS_SINCE = [1, 12]
 """Retention policy properties of 1.12 and later, with their columns."""
+WRITE_LIMITS_SINCE = [1, 12]
 
 NAMES_KEPT_SINCE = (0, 13)
 """The first version that still serves measurements with a space or comma after a restart (influxdata/influxdb#6496).

@@ -24,7 +24,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, unit_environment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
@@ -48,11 +48,10 @@ MAX_LISTENERS = 20
 PAUSE = 0.02
 
 
-def unit_properties(service):
-    # type: (str) -> Dict[str, str]
-    """Return the unit's Environment property; nothing without systemd."""
-    shown = run_command(["systemctl", "show", "--property", "Environment", service]).out
-    return dict(line.partition("=")[::2] for line in shown.splitlines())
+def service_environment(params):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the variables of the service's next start. Without systemd, only its environment files count."""
+    return dict(restart.environment("", params["environment_files"]), **unit_environment.at_next_start(params["service"], run_command))
 
 
 def input_sections(most):
@@ -86,12 +85,11 @@ def isolating_environment(directory):
     return found
 
 
-def rehearse(params, show, clock, sleep):
-    # type: (Dict[str, Any], Callable[[str], Dict[str, str]], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-    """Return the result of influxdb_rehearsal. show(service) returns the unit's properties."""
+def rehearse(params, unit, clock, sleep):
+    # type: (Dict[str, Any], Dict[str, str], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
+    """Return the result of influxdb_rehearsal. unit: the service's variables."""
     with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"]) as sandbox:
         config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
-        unit = restart.environment(show(params["service"]).get("Environment", ""), params["environment_files"])
         begun = clock()
         problem = sandbox.start(config, unit, params["timeout"], clock, sleep) or _unusable_address(sandbox, config, unit)
         return {

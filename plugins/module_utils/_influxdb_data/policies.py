@@ -8,6 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import itertools
+import operator
+
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
@@ -50,7 +53,8 @@ def write_limits(api):
 def recreate(source, target, text):
     # type: (Any, Any, str) -> None
     """Create on an empty server the databases and policies that a text may name."""
-    for database, row in [one for one in _listed(source) if one[0] in text]:
+    for database, listed in itertools.groupby([one for one in _listed(source) if one[0] in text], operator.itemgetter(0)):
         target.query(u"CREATE DATABASE " + quote(database))
-        if row["name"] not in [one["name"] for one in target.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]:
-            target.query(u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(row["name"]), quote(database)))
+        present = [row["name"] for row in target.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]
+        for name in [row["name"] for _database, row in listed if row["name"] not in present]:
+            target.query(u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(name), quote(database)))

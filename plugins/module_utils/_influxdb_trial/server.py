@@ -18,7 +18,6 @@ import subprocess
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
@@ -82,11 +81,10 @@ class Server(object):
         # type: (str) -> None
         """Only root may enter the parent directories, so the server reaches its own through an inherited descriptor."""
         config = rehearsal.readable_copy(self._params["config"], self._home, self._owner)
-        stated = rehearsal.unit_properties(self._params["service"]).get("Environment", "")
         descriptor = os.open(self._home, os.O_RDONLY)
         fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
         home = "/proc/self/fd/{0}".format(descriptor)
-        environ = environment(restart.environment(stated, self._params["environment_files"]), home, read_text(config))
+        environ = environment(rehearsal.service_environment(self._params), home, read_text(config))
         argv = ["./" + os.path.basename(program), "-config", os.path.join(home, os.path.basename(config))]
         self._started = monotonic()
         with open(self._log, "wb") as log:
