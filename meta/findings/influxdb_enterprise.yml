@@ -33,6 +33,10 @@ combined-host:
   severity: error
   meaning: A meta node and a data node on one host share an inventory entry, a state directory, or a deb or rpm package.
   action: Write the two inventory entries that the finding shows. Install each node from its own package, or both from an archive.
+handoff-disabled:
+  severity: blocker
+  meaning: Hinted handoff is disabled, so the replicas would differ after the restarts.
+  action: Enable it, or stop all writers and accept the finding.
 handoff-unchecked:
   severity: error
   meaning: The hinted handoff queues cannot be read.
@@ -69,6 +73,10 @@ meta-disagrees:
   severity: error
   meaning: A meta node reports another leader or other Raft peers.
   action: Wait, and restart it if that persists.
+meta-majority:
+  severity: warning
+  meaning: With fewer than three meta nodes, there is no majority while one restarts.
+  action: Expect errors for writes that need a new shard, or add meta nodes.
 meta-secret:
   severity: error
   meaning: From Enterprise 1.6.4, a meta node with authentication needs a shared secret to start.
@@ -101,9 +109,13 @@ shard-copies-missing:
   severity: blocker
   meaning: Shards are under-replicated.
   action: Run the playbook `influxdb_rebalance`, or accept the finding.
+shard-copy-lost:
+  severity: blocker
+  meaning: A data node lacks shards that it owns, and returns incomplete results.
+  action: Run the playbook `influxdb_rebalance`.
 shard-copy-single:
   severity: blocker
-  meaning: Shards with one replica are unavailable while their node restarts.
+  meaning: Shards with one readable replica are unavailable while their node restarts.
   action: Copy them, or accept the finding.
 shard-unowned:
   severity: warning

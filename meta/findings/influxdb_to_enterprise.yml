@@ -37,7 +37,7 @@ databases-none:
   action: Correct `influxdb_to_enterprise_databases`.
 join-config:
   severity: error
-  meaning: "The data node's license, host name, bind address or HTTPS setting is unusable."
+  meaning: "The data node's license, host name, bind address or HTTPS setting is unusable, or it lacks a member's TLS or authentication settings."
   action: Set the variable that the message names.
 join-directories:
   severity: error
@@ -57,7 +57,7 @@ join-unfinished:
   action: Run the playbook `recover`.
 last-copy:
   severity: error
-  meaning: "Rollback of a join: the node has the only replica of some shards."
+  meaning: "Rollback of a join: the node has the only readable replica of some shards."
   action: Copy them to another node with `influxdb_cluster_shard`.
 metadata-differs:
   severity: warning
@@ -77,8 +77,8 @@ password-missing:
   action: Set `influxdb_to_enterprise_passwords`, or accept that they are left out.
 peer-unchecked:
   severity: blocker
-  meaning: "Join: Ansible cannot reach a cluster node to check name resolution and disk space."
-  action: Make it reachable, or check both yourself.
+  meaning: "Join: Ansible cannot reach a cluster node to check name resolution, disk space or its configuration."
+  action: Make it reachable, or check these yourself.
 service-unchecked:
   severity: blocker
   meaning: "The server or a data node does not report its access rules and jobs, so they cannot be compared."
@@ -95,6 +95,10 @@ subscriptions:
   severity: warning
   meaning: "Subscriptions are not copied."
   action: Create them in the cluster after the migration.
+user-exists:
+  severity: [blocker, warning]
+  meaning: A user of the server has a namesake in the cluster, who keeps its password and gains the grants. A warning if the cluster requires no login.
+  action: Rename one of them, or set the same password on both sides and give it in `influxdb_to_enterprise_passwords`.
 users-since-join:
   severity: warning
   meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server."

@@ -39,7 +39,7 @@ options:
     type: str
   shared_secret:
     description:
-      - The C(internal-shared-secret) of the meta nodes, in place of O(password). It is never sent.
+      - The C(shared-secret) in C([meta]) of the meta nodes, not their C(internal-shared-secret), in place of O(password). It is never sent.
       - It signs a token for O(username) that is valid for a minute, so the clocks must be synchronized.
     type: str
   timeout:

@@ -38,6 +38,17 @@ options:
       - InfluxDB Cluster occasionally omits the version of a healthy member for a few seconds.
     type: int
     default: 30
+  compare_since:
+    description:
+      - Compare the values that the replicas received since this time, in seconds since 1970, and fail if they differ.
+      - Covers the points dated from ten minutes before it until now, and all of any other shard that was modified since.
+      - Waits up to 90 seconds for hinted handoff first. Needs the Python library C(influxdb).
+    type: float
+  accept:
+    description: For O(compare_since), V(replica-differs) accepts differences, and V(verification-partial) unreadable data nodes.
+    type: list
+    elements: str
+    default: []
 """
 
 EXAMPLES = r"""
@@ -213,8 +224,9 @@ problems:
         - V(meta-disagrees), a meta node that disagrees with the leader about the leader or the peers.
         - V(peers-differ), Raft peers that are not members, or the reverse.
         - V(member-silent), members without a version, see RV(members[].version).
+        - V(shard-copy-lost), shards that an owner lacks although others have them, as after the loss of its disk.
         - V(shard-copies-missing), under-replicated shards.
-        - V(shard-copy-single), shards with one replica, except in C(_internal).
+        - V(shard-copy-single), shards with one readable replica, except in C(_internal).
         - V(shard-unowned), shards that belong to no data node, as those that C(influxd restore) of InfluxDB OSS makes in a cluster.
       type: str
     message:
@@ -228,8 +240,13 @@ problems:
       description: The affected databases.
       type: list
       elements: str
+comparison:
+  description: The result of O(compare_since), with C(sentence), C(differences) and C(skipped).
+  returned: with O(compare_since)
+  type: dict
 reason:
   description:
+    - V(replica-differs) and V(replica-unread) mean that the comparison failed.
     - V(no-leader) means that the leader of the meta nodes cannot be queried, or that there is none.
     - V(credentials) means that the user, password or secret is wrong.
     - V(tls) means that the certificate is not trusted, has expired or belongs to another name.
@@ -239,24 +256,38 @@ reason:
   type: str
 """
 
+import time
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import MetaNode, spec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import require_equal
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = spec(shards={"type": "bool", "default": True}, patience={"type": "int", "default": 30}, **data_nodes.ARGUMENTS)
+OPTIONS = {
+    "shards": {"type": "bool", "default": True},
+    "patience": {"type": "int", "default": 30},
+    "compare_since": {"type": "float"},
+    "accept": {"type": "list", "elements": "str", "default": []},
+}  # type: Dict[str, Any]
+SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 
 def answer(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return dict(read_cluster(params, MetaNode), changed=False)
+    if params["compare_since"] is None:
+        return dict(read_cluster(params, MetaNode), changed=False)
+    found = read_cluster(dict(params, shards=True), MetaNode)
+    nodes, shards = data_nodes.DataNodes(params, found["members"]), [one for one in found["shards"] if one["database"] != INTERNAL]
+    return dict(found, changed=False, comparison=require_equal(nodes, shards, params["accept"], time.sleep, params["compare_since"]))
 
 
 def main():

@@ -18,6 +18,7 @@ description:
   - Membership is read before and after the change, because the response is ambiguous and a failed removal may still take effect.
   - A data node is removed only if, for each of its shards, another replica was read and has every value, and if its hinted handoff
     queues are empty. This reads all of the node's data. Shards of C(_internal) do not count.
+  - Meta nodes are changed only if a majority of them responds afterwards. The last one is never removed.
   - A data node that already has shards is not added. Its shard ids would collide with those of the cluster and mix databases.
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
@@ -102,6 +103,8 @@ member:
 reason:
   description:
     - V(last-copy) means that the data node has the only replica of a shard.
+    - V(last-meta) means that it is the only meta node, V(meta-majority) that too few of the others respond.
+    - V(node-not-joined) means that a listed data node does not know the cluster, and must be replaced.
     - V(member-silent) means that the member is down and O(force) was not set.
     - V(node-not-empty) means that the joining data node has shards, V(node-unchecked) that it could not be inspected.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.

@@ -61,6 +61,11 @@ created:
   returned: success
   type: list
   elements: str
+identical:
+  description: The server's users that the cluster already had with the same password hash.
+  returned: success
+  type: list
+  elements: str
 """
 
 from ansible.module_utils.basic import AnsibleModule

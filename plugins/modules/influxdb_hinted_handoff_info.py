@@ -100,6 +100,9 @@ data_nodes:
     port:
       description: The port that was queried.
       type: int
+    enabled:
+      description: False if the node reports that hinted handoff is turned off. It then drops the writes for nodes that are down.
+      type: bool
     queues:
       description: Queued bytes by destination node id.
       type: dict

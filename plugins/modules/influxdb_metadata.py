@@ -97,6 +97,13 @@ without_password:
   returned: success
   type: list
   elements: str
+namesakes:
+  description:
+    - The users that already existed, each with the privileges that it gains. Check in check mode that they are the same people.
+    - A user is left out if the target takes its password from O(passwords).
+  returned: success
+  type: dict
+  sample: {reader: [READ on metrics]}
 reason:
   description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure
@@ -107,7 +114,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import copy_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import copy_metadata, unconfirmed
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -126,7 +133,8 @@ SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 def answer(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return copy_metadata(params, connect(params), check_mode)
+    found = copy_metadata(params, connect(params), check_mode)
+    return dict(found, namesakes=unconfirmed(found["namesakes"], params, connect))
 
 
 def main():

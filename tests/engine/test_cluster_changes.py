@@ -9,14 +9,17 @@ import os
 import shutil
 import threading
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from importlib import import_module
 from pathlib import Path
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import placement
+from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_hinted_handoff_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 from dbfleet_lab.loopback_cluster import VARIABLE, LoopbackCluster, address
+from dbfleet_lab.shell import LabError, wait_until
 
 pytestmark = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIABLE} is not set")
 
@@ -29,9 +32,13 @@ def cluster(tmp_path):
         yield LoopbackCluster(Path(os.environ[VARIABLE]), tmp_path, stack)
 
 
-def call(cluster, name, **arguments):
+def call(cluster, name, check_mode=False, **arguments):
     module = import_module(f"ansible_collections.dbfleet.upgrade.plugins.modules.influxdb_cluster_{name}")
-    return execute(module, {"meta_nodes": [{"host": cluster.host, "port": cluster.port}], **arguments}, False)
+    return execute(
+        module,
+        {"meta_nodes": [{"host": cluster.host, "port": port} for port in cluster.metas], **arguments},
+        check_mode,
+    )
 
 
 def create(cluster, replication):
@@ -175,3 +182,108 @@ def test_healthy_replicas_are_equal_under_writes_and_authentication(cluster):
     gone = {"kind": "data", "address": address(cluster.nodes[-1]), "state": "absent", **login}
     assert call(cluster, "member", **gone)["reason"] == "replica-unread"
     assert "msg" not in call(cluster, "member", force=True, **gone)
+
+
+def test_meta_nodes_are_removed_only_while_the_others_keep_a_majority(cluster):
+    def meta(port, state="absent", **options):
+        result = call(cluster, "member", kind="meta", address=f"{cluster.host}:{port}", state=state, **options)
+        return result.get("reason") or result["changed"]
+
+    first, second, third = cluster.port, cluster.start_meta(), cluster.start_meta()
+    assert [meta(second, "present"), meta(third, "present")] == [True, True]
+    [node] = cluster.add_nodes(1)
+    create(cluster, 1)
+    write(cluster, range(100))
+    cluster.metas[third].close()
+    assert [meta(first, check_mode=True), meta(second), meta(second, force=True)] == ["meta-majority"] * 3
+    assert [meta(third, force=True), meta(first)] == [True, True]
+    assert [meta(second, check_mode=True), meta(second), meta(second, force=True)] == ["last-meta"] * 3
+    node.query("CREATE DATABASE later")
+    assert values(node) == list(range(100))
+
+
+def with_four_shards(cluster):
+    nodes = cluster.add_nodes(2)
+    create(cluster, 2)
+    now = time.time_ns()
+    nodes[0].write("db", [f"c\\ pu v={n}i {PAST + n // 100 * 10**15 + n if n < 300 else now - n}" for n in range(400)])
+    write(cluster, [])
+    return nodes
+
+
+def test_one_rebalance_restores_an_emptied_node(cluster, monkeypatch):
+    monkeypatch.setattr(placement, "QUIET", 1)
+    good, bad = with_four_shards(cluster)
+    for node in cluster.nodes:
+        node.config["data"] = {}  # as by default, the current shard stays hot for hours
+    good.restart()
+    replace_data(bad)
+    good.write("db", r"c\ pu v=400i")
+    wait_until("the write arrives", lambda: values(bad) == [400])
+    problems = call(cluster, "info")["problems"]
+    assert [(one["id"], one["members"] == [address(bad)]) for one in problems] == [
+        ("shard-copy-lost", True),
+        ("shard-copy-single", False),
+    ]
+    assert call(cluster, "rebalance", check_mode=True)["changed"]
+    assert values(bad) == [400]
+    result = call(cluster, "rebalance", compare=True, delay=0)
+    assert (result.get("msg"), result["left"], call(cluster, "info")["problems"]) == (None, [], [])
+    good.stop()
+    bad.restart()
+    assert values(bad) == list(range(401))
+
+
+def test_a_node_that_lost_its_meta_directory_is_replaced(cluster, monkeypatch):
+    monkeypatch.setattr(placement, "QUIET", 1)
+    good, bad = with_four_shards(cluster)
+    shutil.rmtree(bad.meta_dir)
+    replace_data(bad)
+    node = {
+        "kind": "data",
+        "address": address(bad),
+        "data_nodes": [{"address": address(bad), "host": bad.host, "port": bad.port}],
+    }
+    assert call(cluster, "member", **node).get("reason") == "node-not-joined"
+    assert call(cluster, "member", state="absent", force=True, **node).get("msg") is None
+    assert [call(cluster, "member", **node)["changed"] for _run in range(2)] == [True, False]
+    result = call(cluster, "rebalance", compare=True, delay=0)
+    assert (result.get("msg"), result["left"]) == (None, [])
+    good.stop()
+    assert values(bad) == list(range(400))
+
+
+def test_writes_that_a_restarted_node_missed_are_found(cluster):
+    first, second = with_four_shards(cluster)
+    since = time.time()
+
+    def restart_and_compare():
+        second.stop()
+        first.write("db", "missed v=1")
+        second.start()
+        return call(cluster, "info", compare_since=since)
+
+    def is_enabled():
+        nodes = [{"host": first.host, "port": first.port}]
+        return execute(influxdb_hinted_handoff_info, {"data_nodes": nodes, "looks": 1}, False)["data_nodes"][0][
+            "enabled"
+        ]
+
+    assert (is_enabled(), restart_and_compare()["comparison"]["differences"]) == (True, [])
+    first.config["hinted-handoff"]["enabled"] = False
+    first.restart()
+    assert (is_enabled(), restart_and_compare().get("reason")) == (False, "replica-differs")
+
+
+def test_a_missed_deletion_is_repaired_as_advised(cluster):
+    nodes = cluster.add_nodes(3)
+    create(cluster, 3)
+    write(cluster, range(100))
+    nodes[2].stop()
+    with suppress(LabError):
+        nodes[0].query(f"DELETE WHERE time < {PAST + 50}", "db")
+    nodes[2].start()
+    assert "repeat the DELETE" in call(cluster, "rebalance", compare=True)["msg"]
+    nodes[0].query(f"DELETE WHERE time < {PAST + 50}", "db")
+    assert call(cluster, "rebalance", compare=True).get("msg") is None
+    assert [values(node) for node in nodes] == [list(range(50, 100))] * 3

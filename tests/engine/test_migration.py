@@ -17,6 +17,8 @@ from migration import Migration, needs_cluster, rows
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import UserApi, copy_users
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import narrowing, reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_metadata
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 from dbfleet_lab import production
 from dbfleet_lab.production_model import DAY, SECOND, WEEK
 from dbfleet_lab.shell import LabError
@@ -330,3 +332,43 @@ def test_users_keep_their_passwords(migration, server):
     assert replace(migration.target.client(), credentials=("rö ot", "secret")).query("SHOW USERS")
     with pytest.raises(LabError, match="authorization failed"):
         replace(migration.target.client(), credentials=("rö ot", "wrong")).query("SHOW USERS")
+
+
+@needs_cluster
+def test_a_transfer_ends_after_hinted_handoff(migration, server):
+    server.write("db", points("m,n={n} v={n}"))
+    last = migration.cluster.nodes[-1]
+    last.stop()
+    restart = threading.Timer(5, last.start)
+    restart.start()
+    migration.transfer()
+    assert not restart.is_alive() and migration.counts(patience=0) == (0, 0, 0)
+
+
+@needs_cluster
+def test_a_comparison_waits_for_hinted_handoff(migration, server):
+    server.write("db", f"m,n=0 v=0 {MONDAY}")
+    migration.transfer()
+    last = migration.cluster.nodes[-1]
+    last.stop()
+    for line in points("m,n={n} v={n}")[:30]:
+        server.write("db", line)
+        migration.target.write("db", line)
+    time.sleep(4)  # the retries become rarer
+    migration.transfer(patience=0)
+    last.start()
+    assert migration.counts() == (0, 0, 0)
+
+
+def test_a_namesake_is_confirmed_by_its_password(start_server):
+    target = start_server({"http": {"auth-enabled": True}}, credentials=("root", "x"))
+    target.query("CREATE USER root WITH PASSWORD 'x' WITH ALL PRIVILEGES")
+    for name in ("same", "other", "unknown"):
+        target.query(f"CREATE USER {name} WITH PASSWORD 'é'")
+    users = [{"name": name, "admin": False, "grants": {"db": "READ"}} for name in ("same", "other", "unknown", "new")]
+    metadata = {"databases": [{"name": "db", "retention_policies": [], "continuous_queries": []}], "users": users}
+    login = {"host": target.host, "port": target.port, "username": "root", "password": "x"}
+    found = execute(
+        influxdb_metadata, {"metadata": metadata, "passwords": {"same": "é", "other": "y", "new": "z"}, **login}, True
+    )
+    assert found["namesakes"] == {"other": ["READ on db"], "unknown": ["READ on db"]}

@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import replicas
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range
@@ -104,3 +107,26 @@ def test_sizes_come_from_the_statistics_if_the_meta_nodes_have_none(servers, nod
     [row] = nodes.statistics("a", "shard")
     has, lacks = nodes.with_sizes([shard(int(row["tags"]["id"]))])[0]["owners"]
     assert (has["size"] > 0, has["error"], lacks["error"]) == (True, None, "not found")
+
+
+def test_the_writes_of_a_period_and_backfilled_shards_are_compared(servers, nodes):
+    now = time.time()
+    servers["a"].write("db", [*COMMON, f"cpu v=1 {int(now - 3600) * 10**9}"])
+    servers["b"].write("db", COMMON[1:])
+    closed, current = (
+        {**shard(), "end": "1971-01-01T00:00:00Z"},
+        {**shard(2), "group": 2, "start": "1971-01-01T00:00:00Z"},
+    )
+
+    def compare(modified=None, accept=()):
+        for owner in closed["owners"] + current["owners"]:
+            owner["modified"] = modified
+        return replicas.require_equal(nodes, [closed, current], accept, lambda _seconds: None, now)
+
+    assert compare("2020-01-01T00:00:00Z")["differences"] == []
+    with pytest.raises(FleetError, match="Shard 1 of db: b lacks"):
+        compare("2200-01-01T00:00:00Z")
+    servers["b"].write("db", f"cpu v=1 {int(now - 60) * 10**9}")
+    with pytest.raises(FleetError, match="Shard 2 of db: a lacks"):
+        compare()
+    assert len(compare(accept=["replica-differs"])["differences"]) == 1

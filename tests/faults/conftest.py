@@ -179,6 +179,15 @@ class Fleet:
         )
         return seen.splitlines()
 
+    def is_at(self, *titles: str) -> bool:
+        """Return whether the latest run is in a task with one of these titles."""
+        output = self.folder / f"output-{self.count}.txt"
+        if not output.exists():
+            return False
+        with output.open("rb") as stream:
+            stream.seek(max(0, output.stat().st_size - 4096))
+            return (b"TASK [" + stream.read().rpartition(b"TASK [")[2]).decode("utf-8", "replace").startswith(titles)
+
     def writer(self, node: str) -> Writer:
         return Writer(self.address(node), user=self.variables.get("writer", ""), password="")
 

@@ -27,10 +27,10 @@ class Installation:
     folder: Path
 
     def command(self, playbook: str, inventory: Path, extra: Mapping[str, Any], *options: str) -> list[str]:
-        """Return the command line that runs a playbook of the collection."""
+        """Return the command line that runs a playbook of the collection, or the one at a path."""
         return [
             str(self.tools / "ansible-playbook"),
-            f"dbfleet.upgrade.{playbook}",
+            playbook if "/" in playbook else f"dbfleet.upgrade.{playbook}",
             "-i",
             str(inventory),
             "-e",

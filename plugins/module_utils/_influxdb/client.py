@@ -155,6 +155,16 @@ class Client(object):
             return True
         return False
 
+    def accepts_login(self):
+        # type: () -> bool
+        """Return whether the server takes the password, whatever the user's privileges are."""
+        with _library_errors(self.url):
+            try:
+                self._transport.request("query", params={"q": "SHOW DATABASES"})
+            except InfluxDBClientError as error:
+                return bool(error.code != 401)
+        return True
+
     def anonymous_status(self, path):
         # type: (str) -> int
         """Return the status of a GET without credentials."""

@@ -64,7 +64,15 @@ def copy_metadata(params, client, check_mode):
         "made": [to_native(what) for what, _text in plan.steps],
         "different": [to_native(sentence) for sentence in plan.different],
         "without_password": [to_native(name) for name in plan.without_password],
+        "namesakes": {to_native(name): [to_native(grant) for grant in grants] for name, grants in plan.namesakes.items()},
     }
+
+
+def unconfirmed(namesakes, params, connect):
+    # type: (Found, Found, Callable[[Found], Any]) -> Found
+    """Return the namesakes that may be other people: all but those whose given password the target takes."""
+    logins = {to_native(name): dict(params, username=name, password=to_text(text)) for name, text in params["passwords"].items()}
+    return {name: grants for name, grants in namesakes.items() if name not in logins or not connect(logins[name]).accepts_login()}
 
 
 def _write_limits(database):
@@ -80,7 +88,7 @@ def _limit(policy, key):
 class Plan(object):
     """The statements that give the target the source's metadata.
 
-    steps: the description of each and its text, which may hold a password.
+    steps: the description of each and its text, which may hold a password. namesakes: the grants that each existing user gains.
     """
 
     def __init__(self, existing, replication, passwords):
@@ -89,6 +97,7 @@ class Plan(object):
         self.steps = []  # type: List[Step]
         self.different = []  # type: List[str]
         self.without_password = []  # type: List[str]
+        self.namesakes = {}  # type: Dict[str, List[str]]
         self._databases = {database["name"]: database for database in existing["databases"]}
         self._users = {user["name"]: user for user in existing["users"]}
         self._replication = replication
@@ -193,12 +202,16 @@ class Plan(object):
             self.steps.append((what, text + (u" WITH ALL PRIVILEGES" if wanted["admin"] else u"")))
         elif existing["admin"] != wanted["admin"]:
             self.different.append(u"{0} is {1} administrator".format(what, u"an" if existing["admin"] else u"not an"))
+        gained = []  # type: List[str]
+        if existing is not None:
+            self.namesakes[name] = gained
         has = (existing or {"grants": {}})["grants"]
         for database in sorted(databases.intersection(wanted["grants"])):
             right, other = wanted["grants"][database], has.get(database, NONE)
             if right not in (other, NONE) and other == NONE:
                 text = u"GRANT {0} ON {1} TO {2}".format(right, quote(database), quote(name))
                 self.steps.append((u"{0} for {1} on database {2}".format(right, what, database), text))
+                gained.append(u"{0} on {1}".format(right, database))
             elif right != other:
                 self.different.append(u"{0} has {1} on database {2} and not {3}".format(what, other, database, right))
 

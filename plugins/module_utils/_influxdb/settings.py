@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
@@ -70,7 +71,9 @@ def read(program, config, environ, account):
     printed = [run_command([program, "config", "-config", path], variables, account=account) for path, variables in inputs]
     if any(one.rc for one in printed):
         # Its message can quote a secret.
-        raise FleetError("influxd cannot print its settings", remedy="run influxd config -config {0}".format(config))
+        name = os.path.basename(program)
+        remedy = "run {0} config -config FILE on the node, with this version's binary and the node's configuration".format(name)
+        raise FleetError("{0} cannot print its settings".format(name), remedy=remedy)
     return parse(*[to_native(one.out) for one in printed])
 
 

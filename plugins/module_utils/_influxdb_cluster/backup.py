@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     os_path,
     path_text,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
     broken,
     digest,
@@ -32,7 +33,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     refuse_foreign,
     write_marker,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
 
 try:

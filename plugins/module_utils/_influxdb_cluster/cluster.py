@@ -8,14 +8,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import survival
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -23,8 +26,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 PAUSE = 1.0
-INTERNAL = "_internal"
-"""Each data node writes its own statistics there, with one replica."""
+REBALANCE = "What to do: run the playbook dbfleet.upgrade.influxdb_rebalance"
+REREADS = 3
+"""A replica is also "not found" while its owner is slow to respond, or before the first write has reached it."""
 
 
 def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=DataNodes):
@@ -56,9 +60,23 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
         "versions": _versions(members),
     }  # type: Found
     if params["shards"]:
-        found["shards"] = client.shards()
-        problems += _shard_problems(found["shards"], sum(member["kind"] == "data" for member in found["members"]))
+        found["shards"], lost = _read_shards(client, members, sleep)
+        problems += _shard_problems(found["shards"], lost, sum(member["kind"] == "data" for member in members))
     return dict(found, problems=problems)
+
+
+def _read_shards(leader, members, sleep):
+    # type: (Any, List[Found], Callable[[float], Any]) -> Tuple[List[Found], Set[Tuple[int, str]]]
+    """Return the shards, and shard id and address of each replica that a running data node lacks."""
+    running = {member["address"] for member in members if member["version"]}
+    shards = leader.shards()
+    lost = {replica for replica in survival.lost_replicas(shards) if replica[1] in running}
+    for _read in range(REREADS):
+        if lost:
+            sleep(PAUSE)
+            shards = leader.shards()
+            lost &= survival.lost_replicas(shards)
+    return shards, lost
 
 
 def _is_stable(history, leader):
@@ -164,25 +182,32 @@ def _member_problems(nodes, leader, members):
     if silent:
         message = (
             "Members that report no version: {0}. They are down, or have been up for less than a minute. "
-            "What to do: start them, or wait"
+            "What to do: start them, or wait; replace a data node that has lost its meta directory"
         )
         problems.append(_problem("member-silent", message.format(name_list(sorted(silent))), silent))
     return problems
 
 
-def _shard_problems(shards, data_node_count):
-    # type: (List[Found], int) -> List[Found]
-    """Return the problems of under-replicated, unreplicated and unowned shards."""
+def _shard_problems(shards, lost, data_node_count):
+    # type: (List[Found], Set[Tuple[int, str]], int) -> List[Found]
+    """Return the problems of lost, under-replicated, unreplicated and unowned shards. Members that are down have their own."""
+    missing = collections.Counter(number for number, _address in lost)
+    lacking = sorted({address for _number, address in lost})
     problems = []
     for name, chosen, words in (
         (
+            "shard-copy-lost",
+            [shard for shard in shards if missing[shard["id"]]],
+            "are missing on their owner {0}, which returns incomplete results. {1}".format(name_list(lacking), REBALANCE),
+        ),
+        (
             "shard-copies-missing",
             [shard for shard in shards if len(shard["owners"]) < min(shard["replicas"], data_node_count)],
-            "are under-replicated. What to do: run the playbook dbfleet.upgrade.influxdb_rebalance",
+            "are under-replicated. " + REBALANCE,
         ),
         (
             "shard-copy-single",
-            [shard for shard in shards if len(shard["owners"]) == 1 and shard["database"] != INTERNAL],
+            [shard for shard in shards if len(shard["owners"]) - missing[shard["id"]] == 1 and shard["database"] != INTERNAL],
             "have one replica and are unavailable while its data node is down. What to do: accept that, or copy them first",
         ),
         (
@@ -195,5 +220,5 @@ def _shard_problems(shards, data_node_count):
             databases = {shard["database"] for shard in chosen}
             message = "Shards in {2} ({0} of {1}) {3}".format(len(chosen), len(shards), name_list(sorted(databases)), words)
             owners = {owner["address"] for shard in chosen for owner in shard["owners"]}
-            problems.append(_problem(name, message, owners, databases))
+            problems.append(_problem(name, message, lacking if name == "shard-copy-lost" else owners, databases))
     return problems

@@ -54,6 +54,11 @@ class DataNodes(object):
         except FleetError:
             return None
 
+    def databases(self, address):
+        # type: (str) -> List[str]
+        """Return the databases that a node knows."""
+        return [row["name"] for row in connect(self._target(address)).query(u"SHOW DATABASES")]
+
     def with_sizes(self, shards):
         # type: (List[Found]) -> List[Found]
         """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None)."""

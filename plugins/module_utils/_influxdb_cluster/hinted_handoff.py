@@ -18,7 +18,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'"
+QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
+DRAIN_POLLS, DRAIN_PAUSE = 45, 2.0
+"""A queue shows its bytes until it is purged, once a minute."""
 
 
 def read_hinted_handoff(params, connect, sleep):
@@ -43,13 +45,11 @@ def read_hinted_handoff(params, connect, sleep):
 
 def read_queues(client, node_id=None):
     # type: (Any, Optional[int]) -> Found
-    """Return a data node's queued bytes by destination id, and its counter of queued points."""
+    """Return a data node's queued bytes by destination id, its counter of queued points, and whether it queues at all."""
     queues = {}  # type: Dict[str, int]
-    points = None
-    for row in client.query(QUERY):
-        if row["_name"] == "write":
-            points = row.get("pointReqHH")
-            continue
+    rows = client.query(QUERY)
+    points = next((row.get("pointReqHH") for row in rows if row["_name"] == "write"), None)
+    for row in [row for row in rows if row["_name"] == "hh_processor"]:
         # The manual of InfluxDB Enterprise 1.2 lists queueDepth only, and no tags.
         name = (row["_tags"] or {}).get("node", "unknown")
         if node_id is None or name in (str(node_id), "unknown"):
@@ -61,4 +61,24 @@ def read_queues(client, node_id=None):
             "name the data nodes of the cluster in data_nodes",
             reason="server",
         )
-    return {"queues": queues, "points": points}
+    is_off = any(row["_name"] == "config-hh" and row.get("enabled") is False for row in rows)
+    return {"queues": queues, "points": points, "enabled": not is_off}
+
+
+def await_delivery(nodes, shards, sleep):
+    # type: (Any, List[Found], Callable[[float], Any]) -> None
+    """Give the owners of these shards some time to empty their queues. The comparison that follows reports what is left."""
+    waiting = sorted({owner["address"] for shard in shards for owner in shard["owners"]})
+    for _poll in range(DRAIN_POLLS):
+        waiting = [address for address in waiting if _is_queuing(nodes, address)]
+        if not waiting:
+            return
+        sleep(DRAIN_PAUSE)
+
+
+def _is_queuing(nodes, address):
+    # type: (Any, str) -> bool
+    try:
+        return any(read_queues(nodes.reader(address).client)["queues"].values())
+    except FleetError:
+        return False

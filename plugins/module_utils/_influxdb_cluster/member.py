@@ -9,10 +9,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL, find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import require_redundant
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
@@ -31,13 +34,18 @@ PAUSE = 0.5
 def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     # type: (Found, Callable[[Found], Any], bool, Callable[[float], Any], Any) -> Found
     """Return the result of influxdb_cluster_member. connect makes a MetaNode out of the module's parameters and one address."""
-    leader, _status, nodes = find_leader(params, connect)
+    leader, status, nodes = find_leader(params, connect)
     member = _find(leader, params)
     wanted = params["state"] == "present"
+    if wanted and member and member["kind"] == "data":
+        _require_joined(leader, data_nodes(params, leader.members()), member["address"])
     if wanted == (member is not None):
         return {"changed": False, "member": member}
     leader.require_changeable()
     direct = data_nodes(params, leader.members())
+    if params["kind"] == "meta":
+        nodes += _query_unlisted(params, connect, leader.members(), nodes)
+        _require_majority(status, nodes, member)
     if member and not params["force"]:
         _require_running(member, nodes, direct)
     if params["kind"] == "data" and member:
@@ -114,6 +122,47 @@ def _attempted(change):
     except FleetError as error:
         return error
     return None
+
+
+def _query_unlisted(params, connect, members, nodes):
+    # type: (Found, Callable[[Found], Any], List[Found], List[Found]) -> List[Found]
+    """Return the status of the meta nodes that meta_nodes leaves out, queried at their cluster address."""
+    addresses = [one["address"].rpartition(":") for one in members if one["kind"] == "meta" and not _endpoints(one, nodes)]
+    targets = [dict(params, host=host.strip("[]"), port=int(port)) for host, _colon, port in addresses]
+    return [connection.query_server(target, connect(target).status) for target in targets]
+
+
+def _require_majority(leader, nodes, leaving):
+    # type: (Found, List[Found], Optional[Found]) -> None
+    """Refuse a change of meta nodes that leaves no majority. The leader itself refuses a new node that does not respond."""
+    if leaving and leader["peers"] == [leaving["tcp_address"]]:
+        raise FleetError(
+            "{0} is the only meta node, and its removal would erase all databases and users".format(leaving["address"]),
+            remedy="add another meta node first",
+            reason="last-meta",
+        )
+    if not has_majority(nodes, leader["raft_address"], leaving["tcp_address"] if leaving else "", True):
+        silent = set(leader["peers"]).difference(node["raft_address"] for node in nodes if node.get("leader") == leader["leader"])
+        raise FleetError(
+            "The meta nodes would have no majority, because these do not respond or follow the leader: " + name_list(sorted(silent)),
+            remedy="start them and list them in meta_nodes; remove those that are gone permanently first, with force",
+            reason="meta-majority",
+        )
+
+
+def _require_joined(leader, nodes, address):
+    # type: (Any, Any, str) -> None
+    """A data node that has lost its meta directory stays listed, and add-data does nothing for it. One that is down is not judged."""
+    try:
+        known = nodes.databases(address)
+    except FleetError:
+        return
+    if not known and leader.shards():
+        raise FleetError(
+            "{0} is listed as a member, but does not know the cluster's databases. It may have lost its meta directory".format(address),
+            remedy="replace it: remove it with force, add it again and rebalance",
+            reason="node-not-joined",
+        )
 
 
 def _require_empty(nodes, address, force):

@@ -129,7 +129,7 @@ class MetaNode(object):
         # type: (str, int, str) -> FleetError
         found = "{0} returned {1} for {2}: {3}".format(self.url, code, request, connection.error_text(text))
         if code in (401, 403):
-            remedy = "set username, and password or shared_secret, to match [meta] in influxdb-meta.conf"
+            remedy = "set username, and password or shared_secret (the meta nodes' shared-secret, not their internal-shared-secret)"
             return FleetError(found, "valid credentials", remedy, reason="credentials")
         return FleetError(found, "a successful response", "see the log of the meta node", reason="server")
 

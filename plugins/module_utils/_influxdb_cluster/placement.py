@@ -8,8 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import lost, readable
+
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -17,13 +20,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SLACK = 0.1
 """The tolerated imbalance, as a fraction of the average node size."""
+QUIET = 30
+"""Seconds without a write after which a closed shard is no longer expected to get late points."""
+
 COPY, MOVE, REMOVE = "copy", "move", "remove"
-
-
-def readable(shard):
-    # type: (Found) -> List[Found]
-    """Return the readable replicas, largest first. A shard that was never written has none."""
-    return sorted((owner for owner in shard["owners"] if not owner["error"]), key=lambda owner: -owner["size"])
 
 
 def is_closed(shard, now):
@@ -36,6 +36,13 @@ def is_cold(shard, now):
     # type: (Found, str) -> bool
     """Return whether a shard can be copied: it is closed, and its copies are whole files without deletions, as far as is known."""
     return is_closed(shard, now) and all(copy["state"] in ("cold", None) for copy in readable(shard))
+
+
+def is_quiet(shard, now):
+    # type: (Found, str) -> bool
+    """Return whether a shard is closed and idle. It may have deletions that a copy undoes, so the copy must be compared by value."""
+    latest = parse_time(now) - QUIET * BILLION
+    return is_closed(shard, now) and all(copy["modified"] and parse_time(copy["modified"]) <= latest for copy in readable(shard))
 
 
 class Placement(object):
@@ -60,6 +67,25 @@ class Placement(object):
             for owner in readable(shard):
                 self.held[owner["address"]] += owner["size"]
 
+    def restore(self, damaged):
+        # type: (Set[Tuple[int, str]]) -> None
+        """Plan a copy onto each owner that has lost a shard. An incomplete replica is removed, and complete() plans a new one."""
+        for shard in self._shards:
+            for copy in [copy for copy in readable(shard) if (shard["id"], copy["address"]) in damaged]:
+                self._plan(REMOVE, shard, copy, None)
+            for node in lost(shard):
+                self._owners[shard["id"]].remove(node)
+                if self._takes(node, shard):
+                    self._plan(COPY, shard, self._source(shard), node)
+                else:
+                    self._owners[shard["id"]].append(node)
+                    self.without_room.append(shard)
+
+    def _source(self, shard):
+        # type: (Found) -> Found
+        """Return the largest replica that stays. If each lacks values, their removal is refused before the copy."""
+        return max(readable(shard), key=lambda copy: copy["address"] in self._owners[shard["id"]])
+
     def complete(self):
         # type: () -> None
         """Plan the missing replicas."""
@@ -70,18 +96,23 @@ class Placement(object):
                 if not free:
                     self.without_room.append(shard)
                     break
-                self._plan(COPY, shard, readable(shard)[0], min(free, key=lambda node: (self.held[node], node)))
+                self._plan(COPY, shard, self._source(shard), min(free, key=lambda node: (self.held[node], node)))
 
     def even_out(self):
         # type: () -> None
         """Plan the removal of surplus replicas, then moves from the fullest node until sizes are even."""
-        cold = [shard for shard in self._shards if is_cold(shard, self._now)]
+        restoring = self._planned()
+        cold = [shard for shard in self._shards if is_cold(shard, self._now) and shard["id"] not in restoring]
         for shard in cold:
             self._reduce(shard)
         # Shards with a planned step are reconsidered in the next round.
-        planned = {step["shard"]["id"] for step in self.steps}
+        planned = self._planned()
         while self._move([shard for shard in cold if shard["id"] not in planned]):
             planned.add(self.steps[-1]["shard"]["id"])
+
+    def _planned(self):
+        # type: () -> Set[int]
+        return {step["shard"]["id"] for step in self.steps}
 
     def _reduce(self, shard):
         # type: (Found) -> None

@@ -17,31 +17,31 @@ from multiprocessing.pool import ThreadPool
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import (
-    INTERNAL,
-    find_leader,
-    read_cluster,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader, read_cluster
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.damage import damaged_replicas
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import await_delivery
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import (
+    COPY,
     MOVE,
+    QUIET,
     Placement,
     is_closed,
     is_cold,
-    readable,
+    is_quiet,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
-    ACCEPT_DIFFERENT,
     remove_replica,
     require_redundant,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import compare_all
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import require_equal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import copy_of, reject_bad_copy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import lost_replicas, readable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import truncate
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -59,10 +59,6 @@ SLOWEST = 1000000
 """Bytes per second. A slower copy counts as stuck."""
 ATTEMPTS = 2
 """The first attempt may hit the remains of an interrupted copy, and removes them."""
-REPAIR = (
-    "wait until the hinted handoff queues are empty; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, "
-    "state absent) and run again, which copies the shard"
-)
 
 
 class Rebalance(object):
@@ -82,13 +78,15 @@ class Rebalance(object):
         self._shards = {"done": 0, "left": 0}
         self._bytes = {"done": 0, "left": 0}
         self._failed_copies = Counter()  # type: Counter[int]
+        self._damaged = None  # type: Any
         self._room = dict(params["room"] or {})
 
     def run(self, check_mode):
         # type: (bool) -> Found
         """Return the result of influxdb_cluster_rebalance."""
-        cluster = self._inspect()
+        cluster = self._assess()
         truncated = self._truncate(cluster, check_mode)
+        end = max(self._started + self._params["wait"], self._clock() + self._params["delay"] + 2 * QUIET if truncated else 0)
         placement = self._place(cluster)
         plan = placement.steps
         self._changed = bool(truncated)
@@ -98,7 +96,7 @@ class Rebalance(object):
             ready = self._ready(placement)
             if ready:
                 self._run_round(ready)
-            elif self._clock() < self._started + self._params["wait"]:
+            elif self._clock() < end:
                 self._report(waits=True)
                 self._sleep(PAUSE)
             else:
@@ -121,6 +119,17 @@ class Rebalance(object):
         """Return the time as the meta nodes write it."""
         return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self._clock()))
 
+    def _assess(self):
+        # type: () -> Found
+        """Find the replicas to restore, and return the cluster. A node also lacks a new shard until hinted handoff delivers it."""
+        cluster = self._inspect()
+        nodes = self._data_nodes(self._params, cluster["members"])
+        if lost_replicas(cluster["shards"]):
+            await_delivery(nodes, cluster["shards"], self._sleep)
+            cluster = self._inspect()
+        self._damaged = damaged_replicas(nodes, _user_shards(cluster), self._sleep)
+        return self._inspect() if lost_replicas(cluster["shards"]) else cluster
+
     def _inspect(self):
         # type: () -> Found
         """Return the cluster if it is healthy and on one version. A restart during an upgrade would interrupt a copy."""
@@ -129,7 +138,7 @@ class Rebalance(object):
         while True:
             cluster = read_cluster(params, self._connect, self._clock, self._sleep, self._data_nodes)
             self._data_nodes(params, cluster["members"]).with_sizes(cluster["shards"])
-            why = _health_problem(cluster)
+            why = _health_problem(cluster, self._damaged)
             if not why:
                 return cluster
             if self._clock() >= end:
@@ -139,13 +148,15 @@ class Rebalance(object):
 
     def _truncate(self, cluster, check_mode):
         # type: (Found, bool) -> List[int]
-        """Truncate the current shards if new ones would have more replicas, or would include an empty data node."""
+        """Truncate the current shards if new ones would have more intact replicas, or would include an empty data node."""
         data_nodes = _data_nodes(cluster)
         idle = set(data_nodes).difference(owner["address"] for shard in _user_shards(cluster) for owner in shard["owners"])
+        damaged = {number for number, _address in self._damaged}
         outgrown = [
             shard
             for shard in _user_shards(cluster)
-            if not is_closed(shard, self._now()) and (idle or len(shard["owners"]) < min(shard["replicas"], len(data_nodes)))
+            if not is_closed(shard, self._now())
+            and (idle or shard["id"] in damaged or len(shard["owners"]) < min(shard["replicas"], len(data_nodes)))
         ]
         if not outgrown or not self._params["truncate"]:
             return []
@@ -159,6 +170,7 @@ class Rebalance(object):
         if unknown:
             raise FleetError("The option room lacks {0}".format(name_list(unknown)), "all data nodes, or none", "add them", reason="room")
         placement = Placement([shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._room, self._now())
+        placement.restore(self._damaged)
         placement.complete()
         if self._params["remove"]:
             placement.even_out()
@@ -168,8 +180,15 @@ class Rebalance(object):
 
     def _ready(self, placement):
         # type: (Placement) -> List[Found]
-        """Return the steps that can be done now."""
-        return [step for step in placement.steps if is_cold(step["shard"], self._now())]
+        """Return the steps that can be done now. Incomplete replicas go first, because they serve queries."""
+        removals = [step for step in placement.steps if not step["destination"]]
+        urgent = [step for step in removals if (step["shard"]["id"], step["source"]["address"]) in self._damaged]
+        return urgent or [step for step in placement.steps if is_cold(step["shard"], self._now()) or self._copies_early(step)]
+
+    def _copies_early(self, step):
+        # type: (Found) -> bool
+        """A missing replica does not wait hours for its shard to become cold, unless an early copy has failed."""
+        return step["action"] == COPY and not self._failed_copies[step["shard"]["id"]] and is_quiet(step["shard"], self._now())
 
     def _run_round(self, steps):
         # type: (List[Found]) -> None
@@ -180,6 +199,7 @@ class Rebalance(object):
         shards = nodes.with_sizes(leader.shards())
         removals = [step for step in steps if not step["destination"]]
         for step in copied:
+            self._damaged.discard((step["shard"]["id"], step["destination"]))
             why = reject_bad_copy(leader, nodes, shards, (step["shard"]["id"], step["source"], step["destination"]))
             if why:
                 self._failed_copies[step["shard"]["id"]] += 1
@@ -200,17 +220,18 @@ class Rebalance(object):
         require_redundant(leader, nodes, address, numbers)
         for number in numbers:
             remove_replica(leader, number, address)
+            self._damaged.discard((number, address))
             self._changed = True
 
     def _verify(self, cluster):
         # type: (Found) -> Found
         """Compare all replicas, whether or not this run changed any: an earlier run may have failed or been killed."""
-        record = compare_all(self._data_nodes(self._params, cluster["members"]), _user_shards(cluster), self._sleep)
-        why = objection(record, self._params["accept"])
-        if why:
-            reason, remedy = (ACCEPT_DIFFERENT, REPAIR) if record["differences"] else ("replica-unread", None)
-            raise FleetError(why, remedy=remedy, reason=reason, comparison=record, changed=self._changed)
-        return record
+        nodes = self._data_nodes(self._params, cluster["members"])
+        try:
+            return require_equal(nodes, _user_shards(cluster), self._params["accept"], self._sleep)
+        except FleetError as error:
+            error.facts["changed"] = self._changed
+            raise
 
     def _copy(self, steps):
         # type: (List[Found]) -> Tuple[List[Found], List[FleetError]]
@@ -270,30 +291,24 @@ def _user_shards(cluster):
     return [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
 
 
-def _health_problem(cluster):
-    # type: (Found) -> Optional[FleetError]
-    """Return why the cluster cannot be rebalanced, or None."""
+def _health_problem(cluster, damaged):
+    # type: (Found, Optional[Set[Tuple[int, str]]]) -> Optional[FleetError]
+    """Return why the cluster cannot be rebalanced, or None. damaged: the replicas to restore, None before they are known."""
     wrong = [problem["message"] for problem in cluster["problems"] if not problem["id"].startswith("shard-")]
     if wrong:
         return FleetError(wrong[0], reason="cluster")
     if len(cluster["versions"]) > 1:
         message = "The members of the cluster have several versions: {0}".format(name_list(sorted(cluster["versions"])))
         return FleetError(message, "one", "finish the upgrade of the cluster first", reason="cluster")
-    lost = ["{0} of {1}".format(shard["id"], owner["address"]) for shard in cluster["shards"] for owner in _lost(shard)]
+    lost = [] if damaged is None else ["{0} of {1}".format(*one) for one in sorted(lost_replicas(cluster["shards"]) - damaged)]
     if lost:
         return FleetError(
-            "Data nodes have lost their replicas of these shards: {0}".format(name_list(lost)),
+            "The meta nodes cannot read these shards: {0}".format(name_list(lost)),
             "a replica on every owner",
-            "wait if a data node has just started; otherwise restore each with influxdb_cluster_shard (state present), and run again",
+            "see the logs of these data nodes, and run again",
             reason="copy-lost",
         )
     return None
-
-
-def _lost(shard):
-    # type: (Found) -> List[Found]
-    """Return the owners that cannot be read, while others can."""
-    return [owner for owner in shard["owners"] if owner["error"]] if readable(shard) else []
 
 
 def _unread(shards):

@@ -9,7 +9,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import (
+    ACCEPT_DIFFERENT,
+    MISSED_DELETION,
+    Comparison,
+    Pair,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import holders, lost
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
 try:
@@ -19,7 +25,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ACCEPT_DIFFERENT = "replica-differs"
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
 
 
@@ -31,7 +36,7 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
     """
     shards, wanted = nodes.with_sizes(leader.shards()), set(numbers)
     leaving = [shard for shard in shards if shard["id"] in wanted]
-    _refuse_last(address, [shard for shard in leaving if len(shard["owners"]) == 1 or _present(shard) == [address]])
+    _refuse_last(address, [shard for shard in leaving if holders(shard) == [address]])
     pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
     found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
     # The comparison may have taken hours.
@@ -39,7 +44,7 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
         if shard["id"] in pairs:
             remaining = [pair for pair in pairs[shard["id"]] if pair.other in _others(shard, address)]
             _refuse_last(address, [] if remaining else [shard])
-            is_gone = gone and bool(_present(shard)) and address not in _present(shard)
+            is_gone = gone and address in lost(shard)
             _require_complete(found, remaining, accept, is_gone)
 
 
@@ -51,15 +56,9 @@ def remove_replica(leader, number, address):
         raise FleetError("{0} still owns shard {1}".format(address, number), remedy="see the logs of the meta nodes", reason="server")
 
 
-def _present(shard):
-    # type: (Found) -> List[str]
-    return [owner["address"] for owner in shard["owners"] if not owner["error"]]
-
-
 def _others(shard, address):
     # type: (Found, str) -> List[str]
-    """Return the nodes to compare with. If no owner reports the shard, only a query distinguishes an unwritten shard from a lost one."""
-    return [other for other in _present(shard) or [owner["address"] for owner in shard["owners"]] if other != address]
+    return [other for other in holders(shard) if other != address]
 
 
 def _refuse_last(address, shards):
@@ -85,8 +84,8 @@ def _require_complete(found, pairs, accept, is_gone):
         raise FleetError(
             found.lacks[read[0]],
             "a complete replica on another node",
-            "remove the incomplete replica and copy the shard again (influxdb_cluster_shard); to discard the values that only {0} has, "
-            "add {1} to that module's option accept".format(address, ACCEPT_DIFFERENT),
+            "{0}. Otherwise remove the incomplete replica and copy the shard again (influxdb_cluster_shard). To discard the values "
+            "that only {1} has, add {2} to that module's option accept".format(MISSED_DELETION, address, ACCEPT_DIFFERENT),
             reason=ACCEPT_DIFFERENT,
         )
     if address in found.unread and not is_gone and ACCEPT_PARTIAL not in accept:

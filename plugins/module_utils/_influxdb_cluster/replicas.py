@@ -19,23 +19,29 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
+    BILLION,
+    format_time,
+    parse_time,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     QUERY_LENGTH,
     SHORTEST,
     batches,
     within_limits,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import await_delivery
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range, bounds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import (
     Routing,
     groups_of,
     series_key,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -45,6 +51,15 @@ WINDOW = 100000
 """Values per node that are held in memory at once."""
 RECHECKS = (0.5, 2.0)
 """Seconds before a difference is read again: a write does not reach all replicas at the same moment."""
+
+ACCEPT_DIFFERENT = "replica-differs"
+MISSED_DELETION = "if the values were deleted while the node that has them was down, repeat the DELETE or DROP statement"
+REPAIR = MISSED_DELETION + (
+    ". Otherwise wait for hinted handoff; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, state absent) "
+    "and run the playbook dbfleet.upgrade.influxdb_rebalance"
+)
+LATENESS = 600
+"""Seconds by which a point's timestamp may precede its write, because clients buffer."""
 
 Pair = collections.namedtuple("Pair", ["shard", "holder", "other"])
 """The question whether the node other has every value that the node holder has in the shard with this id."""
@@ -61,8 +76,10 @@ class Comparison(object):
     not be read; its pairs are undecided. values counts what was read, by shard id and node.
     """
 
-    def __init__(self, nodes, shards, sleep=time.sleep):
-        # type: (Any, List[Found], Callable[[float], Any]) -> None
+    def __init__(self, nodes, shards, sleep=time.sleep, period=None):
+        # type: (Any, List[Found], Callable[[float], Any], Optional[Tuple[int, int]]) -> None
+        """period: in nanoseconds. It narrows the comparison of the shards that overlap it."""
+        self._period = period
         self.lacks = {}  # type: Dict[Pair, str]
         self.unread = {}  # type: Dict[str, str]
         self.values = collections.Counter()  # type: collections.Counter[Tuple[int, str]]
@@ -88,8 +105,11 @@ class Comparison(object):
             for measurement in found:
                 fields[measurement] |= found[measurement]
         for measurement in sorted(fields):
+            part = Range.of_shard(shard, measurement)
+            if self._period and _overlaps(shard, self._period):
+                part = part._replace(start=max(part.start, self._period[0]), end=min(part.end, self._period[1]))
             for columns in batches(sorted(fields[measurement]), len, QUERY_LENGTH):
-                self._compare_scan(_Scan(Range.of_shard(shard, measurement), columns, routing), pairs)
+                self._compare_scan(_Scan(part, columns, routing), pairs)
 
     def _compare_scan(self, scan, pairs):
         # type: (_Scan, List[Pair]) -> None
@@ -202,17 +222,45 @@ class _Scan(collections.namedtuple("_Scan", ["part", "columns", "routing"])):
                 yield next((number for start, end, number in spans if start <= row[0] < end), None), key, row
 
 
-def compare_all(nodes, shards, sleep=time.sleep):
-    # type: (Any, List[Found], Callable[[float], Any]) -> Found
+def _overlaps(shard, period):
+    # type: (Found, Tuple[int, int]) -> bool
+    start, end = bounds(shard)
+    return start < period[1] and period[0] < end
+
+
+def _is_written(shard, period):
+    # type: (Found, Tuple[int, int]) -> bool
+    """Return whether a shard takes the points of a period, or was backfilled during it."""
+    changes = [parse_time(owner["modified"]) for owner in shard["owners"] if owner["modified"]]
+    return _overlaps(shard, period) or any(change >= period[0] + LATENESS * BILLION for change in changes)
+
+
+def require_equal(nodes, shards, accept, sleep, since=None):
+    # type: (Any, List[Found], List[str], Callable[[float], Any], Optional[float]) -> Found
+    """Compare the replicas after hinted handoff, and return the record. since: only what was written from this time (epoch) on."""
+    await_delivery(nodes, shards, sleep)
+    period = None if since is None else (int(since - LATENESS) * BILLION, int(time.time() + 1) * BILLION)
+    record = compare_all(nodes, shards, sleep, period)
+    why = objection(dict(record, differences_accepted=ACCEPT_DIFFERENT in accept), accept)
+    if why:
+        is_different = record["differences"] and ACCEPT_DIFFERENT not in accept
+        reason, remedy = (ACCEPT_DIFFERENT, REPAIR) if is_different else ("replica-unread", None)
+        raise FleetError(why, remedy=remedy, reason=reason, comparison=record)
+    return record
+
+
+def compare_all(nodes, shards, sleep=time.sleep, period=None):
+    # type: (Any, List[Found], Callable[[float], Any], Optional[Tuple[int, int]]) -> Found
     """Compare all replicas of each shard with each other, and return a comparison record (see _verdict)."""
     pairs = [
         Pair(shard["id"], holder["address"], other["address"])
         for shard in shards
+        if not period or _is_written(shard, period)
         for holder in shard["owners"]
         for other in shard["owners"]
         if holder is not other
     ]
-    found = Comparison(nodes, shards, sleep).run(pairs)
+    found = Comparison(nodes, shards, sleep, period).run(pairs)
     counts = {"shards": len({pair.shard for pair in pairs}), "values": sum(found.values.values())}
     return {
         "level": "points",

@@ -15,9 +15,9 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import read_marker
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import PAUSE, POLLS
 

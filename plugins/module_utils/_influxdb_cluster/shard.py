@@ -10,8 +10,9 @@ __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.damage import confirmed_losses
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import is_closed, readable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import is_closed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
     remove_replica,
     require_redundant,
@@ -33,7 +34,7 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
     nodes = data_nodes(params, leader.members())
     [shard] = nodes.with_sizes([_find(leader.shards(), params["shard"])])
     own, wanted = copy_of(shard, params["address"]), params["state"] == "present"
-    if wanted and own and _is_lost(nodes, shard, own):
+    if wanted and own and own["error"] and (shard["id"], own["address"]) in confirmed_losses(nodes, [shard]):
         own = None
     if wanted == (own is not None):
         return {"changed": False, "shard": shard}
@@ -52,14 +53,6 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
     return {"changed": True, "shard": _find(leader.shards(), params["shard"])}
 
 
-def _is_lost(nodes, shard, owner):
-    # type: (Any, Found, Found) -> bool
-    """Return whether an owner lacks a shard that others have. It must confirm that itself, because a copy overwrites its files."""
-    if not owner["error"] or not readable(shard):
-        return False
-    return all(int(row["tags"]["id"]) != shard["id"] for row in nodes.statistics(owner["address"], "shard"))
-
-
 def reject_bad_copy(leader, nodes, shards, copy):
     # type: (Any, Any, List[Found], Tuple[int, Found, str]) -> Optional[str]
     """Return why a new replica is not equal to its source, or None. copy: shard id, the source before the copy, and the destination.
@@ -73,7 +66,7 @@ def reject_bad_copy(leader, nodes, shards, copy):
         return "Shard {0} was not copied to {1}".format(number, address)
     if origin is None or origin["error"]:
         return "The new replica of shard {0} on {1} is unverified: its source cannot be read".format(number, address)
-    if source["state"]:
+    if source["state"] == "cold":
         why = _file_difference(number, source, origin, new)
     else:
         pairs = [Pair(number, origin["address"], new["address"]), Pair(number, new["address"], origin["address"])]

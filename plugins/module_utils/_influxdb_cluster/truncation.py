@@ -9,13 +9,14 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
     BILLION,
     format_time,
     parse_time,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import INTERNAL, find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import Range
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import groups_of

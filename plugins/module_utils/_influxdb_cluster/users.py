@@ -28,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import SERVER, MetaNode
 
 try:
-    from typing import Any, Dict, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -57,9 +57,11 @@ class UserApi(MetaNode):
         return bool(versions) and all(OPEN_VERSION.match(one) for one in versions) and self._exchange("GET", "/user", None)[0] != 404
 
     def users(self):
-        # type: () -> Set[str]
+        # type: () -> Dict[str, bytes]
+        """Return the password hash of each user."""
         with self._understood("/user"):
-            return {to_native(user["name"]) for user in json.loads(self._send("GET", "/user", None)).get("users") or ()}
+            listed = json.loads(self._send("GET", "/user", None)).get("users") or ()
+            return {to_native(user["name"]): to_bytes(user.get("hash", "")) for user in listed}
 
     def create(self, name, hashed, is_admin):
         # type: (str, str, bool) -> None
@@ -79,17 +81,19 @@ def copy_users(params, check_mode, connect=UserApi):
         )
     leader = find_leader(params, connect)[0]
     if not leader.takes_hashes():
-        return {"changed": False, "supported": False, "created": []}
-    missing, hashes = sorted(wanted - leader.users()), metastore.password_hashes(content)
+        return {"changed": False, "supported": False, "created": [], "identical": []}
+    existing, hashes = leader.users(), metastore.password_hashes(content)
+    missing = sorted(wanted.difference(existing))
+    identical = sorted(name for name in stored if existing.get(name) == to_bytes(hashes[name]))
     if not check_mode:
         for name in missing:
             leader.create(name, hashes[name], stored[name]["admin"])
-        failed = sorted(wanted - leader.users())
+        failed = sorted(wanted.difference(leader.users()))
         if failed:
             raise FleetError(
                 "{0} did not create {1}".format(leader.url, name_list(failed)), remedy="see its log and run again", reason="server"
             )
-    return {"changed": bool(missing), "supported": True, "created": missing}
+    return {"changed": bool(missing), "supported": True, "created": missing, "identical": identical}
 
 
 def _field(number, value):

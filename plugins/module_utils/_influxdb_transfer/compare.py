@@ -60,7 +60,7 @@ class Comparison(job.Job):
         self._replicas = {shard.get("id"): shard.get("owners") for shard in params["shards"]}
         self._total = Tally()
         self._skipped = []  # type: List[str]
-        self._has_expired = False
+        self._has_expired = self._has_waited = False
         places = sorted(place for place in self.target.policies if self.source.selects(place))
         spans = self.source.spans + [span for place in places for span in self.source.gaps(place, self.target.extents.get(place, []))]
         self.plan(spans, spans)
@@ -77,6 +77,9 @@ class Comparison(job.Job):
             return
         try:
             found = self._compare(span, times, version)
+            if (found.count(tally.MISSING) or found.count(tally.DIFFERENT)) and not self._has_waited:
+                self._has_waited = self.target.nodes.await_handoff()
+                found = self._compare(span, times, version) if self._has_waited else found
         except (Damaged, QueryFailed) as error:
             self._skipped.append("shard {0} ({1})".format(span.name, str(error).rstrip(".")))
             return

@@ -40,6 +40,8 @@ TOO_FEW = "partial write"
 FAILURES = "SHOW STATS FOR 'coordinator'; SHOW STATS FOR 'cluster'"
 """InfluxDB Cluster has writeShardFail in the first, InfluxDB Enterprise in the second."""
 
+QUEUES = "SHOW STATS FOR 'hh_processor'"
+QUEUE_PAUSE = 2.0
 FULL = re.compile("no space left on device|disk quota exceeded|read-only file system")
 """Errors of a server that cannot write to its disk. It rejects writes to the same shards until it is restarted."""
 
@@ -82,6 +84,23 @@ class Nodes(object):
                 return {}
             found[node.url] = sum(row.get("writeShardFail", 0) for row in rows)
         return found
+
+    def await_handoff(self):
+        # type: () -> bool
+        """Wait, within the patience, until all nodes respond and have delivered their queued writes. Return whether it had to wait."""
+        deadline, waited = self._clock() + self._patience, False
+        while self._is_queuing() and self._clock() < deadline:
+            self._sleep(QUEUE_PAUSE)
+            waited = True
+        return waited
+
+    def _is_queuing(self):
+        # type: () -> bool
+        try:
+            rows = [row for node in self._clients for row in _rows(node.url, QUEUES, node.send("GET", _query_path(QUEUES)))]
+        except FleetError as error:
+            return bool(error.facts["reason"] == "unreachable")
+        return any(row.get("queueBytes", row.get("queueDepth")) for row in rows)
 
     def turn(self):
         # type: () -> None

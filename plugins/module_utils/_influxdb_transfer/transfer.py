@@ -100,6 +100,8 @@ class Transfer(job.Job):
             self._count()
             self._restore_shard_duration()
         self._checkpoint()
+        if self._writer.used_handoff:
+            self.target.nodes.await_handoff()
 
     def process(self, span):
         # type: (Any) -> None

@@ -91,12 +91,16 @@ class Batch(object):
 
 
 class Writer(object):
-    """Call begin() and add() for each span, then settle(). stored and expired count values."""
+    """Call begin() and add() for each span, then settle(). stored and expired count values.
+
+    used_handoff: whether some replicas may have their values only in the queues of other nodes.
+    """
 
     def __init__(self, servers, connections, patience, clock, sleep):
         # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any]) -> None
         self.stored = self.expired = 0
         self._batch = Batch(None, None)
+        self.used_handoff = False
         self._was_plain = True
         self._clock = clock
         self._lenient_until = clock()
@@ -218,7 +222,7 @@ class Writer(object):
                 return again
             if failing:
                 raise _full(failing, text)
-            self._lenient_until = self._clock() + LENIENT
+            self._lenient_until, self.used_handoff = self._clock() + LENIENT, True
             return self._post(nodes, place, lines, count)
         return text or "HTTP status {0}".format(reply.code)
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import (
@@ -23,10 +24,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
-SHARD_PROBLEMS = ("shard-copies-missing", "shard-copy-single", "shard-unowned")
+SHARD_PROBLEMS = ("shard-copy-lost", "shard-copies-missing", "shard-copy-single", "shard-unowned")
 """The problems of influxdb_cluster_info that concern shards rather than members."""
 
 SEVERITIES: Mapping[str, Severity] = {
+    "shard-copy-lost": "blocker",
     "shard-copies-missing": "blocker",
     "shard-copy-single": "blocker",
     "shard-unowned": "warning",
@@ -75,6 +77,7 @@ def preflight(
     return [
         *found,
         *_check_members(node, cluster, hosts),
+        *([] if resume or (is_upgrade and same(node["version"], target)) else _check_restart(node, cluster, handoff)),
         *of_cluster(cluster, {name for one in interrupted for name in _names(one)}),
         # Queues are expected while an interrupted data node is down.
         *([] if any(one["kind"] == DATA for one in interrupted) else _check_handoff(handoff)),
@@ -209,6 +212,26 @@ def _check_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[Enterpr
             "list every member in the inventory with the same fleet_cluster; use --limit to upgrade only some",
         )
     ]
+
+
+def _check_restart(node: EnterpriseNode, cluster: Facts, handoff: Facts) -> list[Finding]:
+    """Return what the cluster loses while this node is down. Shards and members that are down have their own findings."""
+    if not node["member"] or _member_problems(cluster):
+        return []
+    if node["kind"] != DATA:
+        if has_majority(cluster["meta_nodes"], cluster["leader"], node["member"]["tcp_address"], leaves=False):
+            return []
+        message = "The meta nodes have no majority while this one restarts. Writes that need a new shard fail meanwhile"
+        return [finding("meta-majority", "warning", message, "run three meta nodes to avoid that")]
+    nodes = handoff.get("data_nodes", ())
+    disabled = [one["host"] for one in nodes if not one.get("enabled", True)]
+    if not disabled or not any(len(shard["owners"]) > 1 for shard in cluster.get("shards", ())):
+        return []
+    message = f"Hinted handoff is disabled on {some(disabled)}, so a node that restarts never receives the writes that it misses"
+    remedy = (
+        "set enabled = true in [hinted-handoff] and restart these nodes, or stop all writers and accept the finding"
+    )
+    return [finding("handoff-disabled", "blocker", message, remedy)]
 
 
 def of_cluster(cluster: Facts, interrupted: set[str]) -> list[Finding]:

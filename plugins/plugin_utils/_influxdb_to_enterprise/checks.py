@@ -54,6 +54,11 @@ def against_the_move(
         *_database_findings(move, dry_run),
         *_user_findings(dry_run, users or {}),
         *(service.cluster_findings(move, dry_run["databases"], observed) if observed else []),
+        *(
+            service.namesake_findings(dry_run.get("namesakes", {}), (users or {}).get("identical", ()), observed)
+            if observed
+            else []
+        ),
         *_warnings(move, dry_run),
     ]
 

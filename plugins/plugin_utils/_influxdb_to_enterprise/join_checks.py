@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import held_only_by
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import check
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
@@ -101,7 +102,7 @@ def _names(checks: Facts, config: Facts, hosts: Sequence[str], peers: Facts) -> 
 
 def cluster_findings(cluster: Facts, config: Facts, data_node: Facts, addition: Facts) -> list[Finding]:
     """Return how the new node would not fit. data_node: the result of influxdb_info; addition: of add-data in check mode."""
-    found = []
+    found = list(config["peering"])
     if is_member(cluster, config["address"]):
         message = f"The cluster already has a member at {config['address']}"
         found.append(finding("join-config", "error", message, "remove it, or set influxdb_to_enterprise_hostname"))
@@ -148,12 +149,11 @@ def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
         return _damaged(join)
     if not cluster.get("members"):
         return [refused("cluster-unchecked", cluster)]
-    own = [join["context"]["address"]]
-    shards = [shard for shard in cluster["shards"] if shard["database"] != INTERNAL]
-    last = [shard["id"] for shard in shards if [owner["address"] for owner in shard["owners"]] == own]
+    last = [shard["id"] for shard in held_only_by(cluster["shards"], join["context"]["address"])]
     if last:
-        message = f"The node has the only replica of these shards: {name_list(last)}"
-        return [finding("last-copy", "error", message, "copy them to another data node with influxdb_cluster_shard")]
+        message = f"The node has the only readable replica of these shards: {name_list(last)}"
+        remedy = "start their other owners, or copy them to another data node with influxdb_cluster_shard"
+        return [finding("last-copy", "error", message, remedy)]
     message = "Data, users, passwords and continuous queries return to before the join. Later changes stay in the cluster only"
     return [finding("writes-since-join", "warning", message, "export them from the cluster if the server needs them")]
 

@@ -16,8 +16,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Address, Lookup, settings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import service
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import join_peering, service
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
     MARK,
     TomlEditor,
@@ -68,8 +69,11 @@ def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str
     return changes
 
 
-def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any]:
-    """Return the data node's effective settings, a masked diff and the change of its service, or {"error": message}."""
+def config_facts(file: Facts, node: InfluxNode, options: Facts, member: Facts | None = None) -> dict[str, Any]:
+    """Return the data node's effective settings, a masked diff and the change of its service, or {"error": message}.
+
+    member has the host, the environment and the slurped file of a data node of the cluster.
+    """
     try:
         old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
         look, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
@@ -85,12 +89,29 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts) -> dict[str, Any
             "auth": look.flag(("http", "auth-enabled"), False),
             "directories": {part: effective[part] for part in DIRECTORIES}
             | {"handoff_dir": look.text(("hinted-handoff", "dir"), "")},
-            "files": list(filter(None, [node["config_path"], look.text(("enterprise", "license-path"), "")])),
+            "files": list(
+                filter(
+                    None,
+                    [node["config_path"], look.text(("enterprise", "license-path"), ""), *join_peering.files(look)],
+                )
+            ),
+            "peering": _peering_findings(look, member) if member else [],
             "diff": masked_diff(old, new, "OSS", "data node"),
             **service.host_change(before, after, (node.get("server") or {}).get("metadata")),
         }
     except FleetError as error:
         return {"error": str(error)}
+
+
+def _peering_findings(look: Lookup, member: Facts) -> list[Finding]:
+    if "content" not in member["file"]:
+        message = f"The configuration of the data node {member['host']} cannot be read, so the new node's was not compared with it"
+        return [finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible, with root")]
+    what = f"The configuration of {member['host']}"
+    document = parse(slurp_text(member["file"], what).removeprefix(MARK), what)
+    missing = "; ".join(join_peering.differences(look, Lookup(document, member["environment"], look.release)))
+    message = f"To talk to the cluster as {member['host']} does, the new data node needs {missing}"
+    return [finding("join-config", "error", message, "set the variables in parentheses")] if missing else []
 
 
 def masked_diff(old: str, new: str, old_name: str, new_name: str) -> str:

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ob
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.inventory import (
     data_nodes,
+    members_of,
     speaks_https,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
@@ -37,6 +38,7 @@ class Migration(TypedDict):
     metadata: Facts  # the selected databases and users
     release: str  # the cluster's version
     data_nodes: Sequence[Facts]
+    data_hosts: Sequence[str]  # those of them that are in the inventory
     ssl: bool
     copies: int  # the replication factor
 
@@ -84,6 +86,7 @@ def moving(
         "metadata": _selected(server["metadata"], options["databases"]),
         "release": _cluster_version(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
+        "data_hosts": [host for address, host in members_of(cluster, hosts, hostvars).items() if address],
         "ssl": speaks_https(cluster),
         "copies": replication_factor(options["replication"], len(data)),
     }

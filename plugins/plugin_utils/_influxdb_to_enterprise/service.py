@@ -64,6 +64,20 @@ def cluster_findings(move: Migration, existing: Sequence[str], observed: Facts) 
     return [*blockers(changes), finding("cluster-stricter", "warning", message, "adapt the clients before they switch")]
 
 
+def namesake_findings(namesakes: Facts, identical: Sequence[str], observed: Facts) -> list[Finding]:
+    """Return a finding for the users on both sides that are not known to have one password. observed also has shared_login."""
+    others = sorted(set(namesakes) - {*identical, observed.get("shared_login")})
+    if not others:
+        return []
+    listed = "; ".join(f"{name} (gains {', '.join(namesakes[name]) or 'nothing'})" for name in others)
+    message = (
+        f"The cluster has its own users with these names. Their passwords stay, and replace the server's: {listed}"
+    )
+    remedy = "rename them on one side, or set the same password on both and give it in influxdb_to_enterprise_passwords"
+    is_enforced = any(_requires_login(one["service"]) for one in observed["data_nodes"] if "service" in one)
+    return [finding("user-exists", "blocker" if is_enforced else "warning", message, remedy)]
+
+
 def _requires_login(observation: Facts) -> bool:
     return bool(observation["anonymous"][settings.QUERY] == rule.REFUSED)
 

@@ -11,6 +11,7 @@ influxdb_enterprise_validate_certs: true
 influxdb_enterprise_admin_user: ""
 influxdb_enterprise_admin_password: ""
 influxdb_enterprise_shared_secret: ""
+influxdb_enterprise_internal_shared_secret: ""
 influxdb_enterprise_backup: metadata
 influxdb_enterprise_balancers: []
 influxdb_enterprise_server: ""

@@ -50,7 +50,14 @@ argument_specs:
         default: ""
         no_log: true
       influxdb_enterprise_shared_secret:
-        description: The C(internal-shared-secret) of the meta nodes, for JWT authentication. It is never sent.
+        description: The C(shared-secret) in C([meta]) of the meta nodes, to log in to them with a token instead of the password. It is never sent.
+        type: str
+        default: ""
+        no_log: true
+      influxdb_enterprise_internal_shared_secret:
+        description:
+          - The C(internal-shared-secret) of the meta nodes. A server that joins the cluster gets it as C(meta-internal-shared-secret).
+          - If it is empty, a join uses O(influxdb_enterprise_shared_secret).
         type: str
         default: ""
         no_log: true

@@ -1,6 +1,6 @@
 ---
 # Registers __influxdb_enterprise_cluster, also on failure. If influxdb_enterprise_awaited is a version, retries until the cluster is
-# healthy and this node runs it; if it is empty, until there is a leader.
+# healthy and this node runs it; if it is empty, until there is a leader. influxdb_enterprise_since adds a replica comparison.
 - name: Query members and shards
   dbfleet.upgrade.influxdb_cluster_info:
     meta_nodes: "{{ influxdb_enterprise_members | dbfleet.upgrade.influxdb_enterprise('addresses', 'meta') }}"
@@ -11,6 +11,9 @@
     username: "{{ influxdb_enterprise_admin_user or omit }}"
     password: "{{ omit if influxdb_enterprise_shared_secret else influxdb_enterprise_admin_password or omit }}"
     shared_secret: "{{ influxdb_enterprise_shared_secret or omit }}"
+    data_password: "{{ influxdb_enterprise_admin_password or omit }}"
+    compare_since: "{{ influxdb_enterprise_since | default(omit) }}"
+    accept: "{{ fleet_accept | dbfleet.upgrade.fleet('accepted_ids') if influxdb_enterprise_since is defined else omit }}"
     timeout: "{{ influxdb_enterprise_timeout }}"
     patience: "{{ 0 if influxdb_enterprise_awaited is defined else omit }}"
   register: __influxdb_enterprise_cluster

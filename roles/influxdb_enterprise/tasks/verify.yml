@@ -28,4 +28,5 @@
 - name: Record the verification
   ansible.builtin.set_fact:
     fleet_standing: ""
-    fleet_phase_detail: "{{ fleet_plan_node.to }} serves{{ ('; ' ~ fleet_fingerprint.sentence) if fleet_fingerprint.sentence is defined else '' }}"
+    fleet_phase_detail: "{{ ([fleet_plan_node.to ~ ' serves'] + [fleet_fingerprint, __influxdb_enterprise_cluster.comparison | default({})]
+      | selectattr('sentence', 'defined') | map(attribute='sentence') | list) | join('; ') }}"

@@ -15,6 +15,14 @@
     - influxdb_enterprise_node.kind == 'data'
     - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
 
+- name: Compare the replicas, unless a node has lost data
+  ansible.builtin.include_tasks: compare_replicas.yml
+  when:
+    - influxdb_enterprise_node.kind == 'data'
+    - __influxdb_enterprise_direction != 'recover'
+    - __influxdb_enterprise_cluster | dbfleet.upgrade.influxdb_enterprise('is_uniform')
+    - influxdb_enterprise_hosts | map('extract', hostvars) | map(attribute='fleet_fingerprint.differences', default=[]) | flatten | length == 0
+
 # A run that ends before this comparison has passed is resumed. A loss of data has a record of its own.
 - name: Compare the service
   ansible.builtin.include_tasks: service.yml

@@ -12,11 +12,12 @@
         influxdb_to_enterprise_dry_run: true
       when: influxdb_to_enterprise_move.data_nodes | length > 0
 
-    - name: Check whether the cluster accepts the password hashes
+    - name: Check whether the cluster accepts the password hashes, or has them
       ansible.builtin.include_tasks: users.yml
       vars:
         influxdb_to_enterprise_dry_run: true
       when: __influxdb_to_enterprise_metadata.without_password | default([]) | length > 0
+        or __influxdb_to_enterprise_metadata.namesakes | default({}) | length > 0
 
     - name: Compare the server's service with the cluster's
       ansible.builtin.include_tasks: service.yml
@@ -33,6 +34,8 @@
           server: "{{ __influxdb_to_enterprise_server_service }}"
           data_nodes: "{{ __influxdb_to_enterprise_services.results }}"
           user: "{{ influxdb_to_enterprise_connection.username }}"
+          shared_login: "{{ influxdb_to_enterprise_connection.username if [influxdb_admin_user | default(''), influxdb_admin_password | default('')]
+            == [influxdb_to_enterprise_connection.username, influxdb_to_enterprise_connection.password] else '' }}"
           joins: "{{ influxdb_to_enterprise_joins }}"
 
     - name: Check whether the server can become a data node

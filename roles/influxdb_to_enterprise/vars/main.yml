@@ -65,5 +65,5 @@ influxdb_to_enterprise_config_options:
   license_key: "{{ influxdb_to_enterprise_license_key }}"
   license_path: "{{ influxdb_to_enterprise_license_path }}"
   meta_ssl: "{{ influxdb_to_enterprise_ssl | bool }}"
-  shared_secret: "{{ influxdb_to_enterprise_secret }}"
+  shared_secret: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_internal_shared_secret | default('') or influxdb_to_enterprise_secret }}"
   config: "{{ influxdb_to_enterprise_config | dbfleet.upgrade.fleet('as_dict') }}"

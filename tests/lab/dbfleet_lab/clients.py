@@ -6,11 +6,17 @@
 from __future__ import annotations
 
 import http.client
-import json
+import ssl
 import threading
 import time
 import urllib.parse
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from pathlib import Path
+
+from dbfleet_lab.influx import chunks
+
+BATCH = 20
 
 
 @dataclass
@@ -69,7 +75,7 @@ class Prober:
 
 @dataclass
 class Writer:
-    """Writes points sequentially and records those acknowledged with 204."""
+    """Writes points sequentially and records those acknowledged with 204. While hurries() is true, it sends batches without a pause."""
 
     host: str
     port: int = 8086
@@ -77,8 +83,10 @@ class Writer:
     user: str = ""
     password: str = ""
     interval: float = 0.05
+    hurries: Callable[[], bool] = bool
+    ca: Path | None = None
     acknowledged: list[int] = field(default_factory=list)
-    """Timestamps (ns) of the acknowledged points. A point's value is its index here."""
+    """Timestamps (ns) of the acknowledged points."""
     _stop: threading.Event = field(default_factory=threading.Event)
     _thread: threading.Thread | None = None
 
@@ -94,23 +102,35 @@ class Writer:
 
     def _write_loop(self) -> None:
         while not self._stop.is_set():
-            stamp = time.time_ns()
-            if self._post(f"/write?{self._query()}", f"acknowledged value=1i {stamp}") == 204:
-                self.acknowledged.append(stamp)
-            self._stop.wait(self.interval)
+            first, is_fast = time.time_ns(), self.hurries()
+            stamps = range(first, first + (BATCH if is_fast else 1))
+            status = self._post(
+                f"/write?{self._query()}", "\n".join(f"acknowledged value=1i {stamp}" for stamp in stamps)
+            )
+            if status == 204:
+                self.acknowledged += stamps
+            self._stop.wait(0 if is_fast and status else self.interval)
 
     def lost(self) -> list[int]:
         """Return the acknowledged timestamps that the server lacks. Raise OSError if it is unreachable."""
-        query = self._query(q="SELECT value FROM acknowledged", epoch="ns")
-        connection = http.client.HTTPConnection(self.host, self.port, timeout=60)
+        query = self._query(q="SELECT value FROM acknowledged", epoch="ns", chunked="true")
+        connection = self._connect(60)
         try:
             connection.request("GET", f"/query?{query}")
-            answer = json.loads(connection.getresponse().read())
+            pieces = chunks(connection.getresponse().read().decode())
         finally:
             connection.close()
-        series = answer["results"][0].get("series") or [{"values": []}]
-        stored = {row[0] for row in series[0]["values"]}
+        stored = {
+            row[0] for piece in pieces for series in piece["results"][0].get("series", ()) for row in series["values"]
+        }
         return [stamp for stamp in self.acknowledged if stamp not in stored]
+
+    def _connect(self, timeout: int) -> http.client.HTTPConnection:
+        if not self.ca:
+            return http.client.HTTPConnection(self.host, self.port, timeout=timeout)
+        return http.client.HTTPSConnection(
+            self.host, self.port, timeout=timeout, context=ssl.create_default_context(cafile=self.ca)
+        )
 
     def _query(self, **parameters: str) -> str:
         if self.user:
@@ -118,7 +138,7 @@ class Writer:
         return urllib.parse.urlencode({"db": self.database, **parameters})
 
     def _post(self, path: str, body: str) -> int:
-        connection = http.client.HTTPConnection(self.host, self.port, timeout=2)
+        connection = self._connect(2)
         try:
             connection.request("POST", path, body.encode())
             return connection.getresponse().status

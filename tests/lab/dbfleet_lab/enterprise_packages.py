@@ -22,10 +22,11 @@ RELEASES = {"1.1.2": "1.8.10-c1.1.2", "1.2.0": "1.8.11-c1.2.0", "1.1.5": "1.1.5-
 BAD = "1.2.0"
 """This version also has a package that does not start, in bad/."""
 ENGINE = Engine("1.8.10")
-PYTHON = """#!/bin/sh
+RUN = 'exec /usr/bin/python3 "$0" "$@"'
+PYTHON = f"""#!/bin/sh
 ''':'
 [ "$1" = config ] && exec /usr/bin/python3 - "$@" < "$0"
-exec /usr/bin/python3 "$0" "$@"
+{RUN}
 '''
 """
 """Starts a script like a binary: it is found by its name, and `config` runs below a directory that its user cannot traverse."""
@@ -64,7 +65,7 @@ def fill(package: str, cache: Cache, packages: Path) -> None:
     for content in _releases(package, engine).values():
         content.pack(packages)
     text = f"A simulator of InfluxDB Cluster {BAD} for the dbfleet lab, which fails to start on purpose"
-    contents = partial(_fill, KINDS[package], "", engine)
+    contents = partial(_fill, KINDS[package], RELEASES[BAD], engine, starts=False)
     Deb(Path("bad", file_name(package, BAD)), package, RELEASES[BAD], text, contents, depends="python3").pack(packages)
 
 
@@ -94,12 +95,12 @@ def _releases(package: str, engine: Path | None) -> dict[str, Deb]:
     return found
 
 
-def _fill(kind: Kind, version: str, engine: Path | None, tree: Path) -> None:
+def _fill(kind: Kind, version: str, engine: Path | None, tree: Path, starts: bool = True) -> None:
     names = {"@KIND@": kind.name, "@PROGRAM@": kind.program, "@SERVICE@": kind.service, "@VERSION@": version}
     names["@CONFIG@"] = f"/etc/influxdb/{kind.config}"
     serves = PYTHON + _named("program", names)
-    fails = "#!/bin/sh\necho 'run: open server: on purpose' >&2\nexit 1\n"
-    write(tree / "usr/bin" / kind.program, serves if version else fails, 0o755)
+    fails = serves.replace(RUN, "echo 'run: open server: on purpose' >&2; exit 1")
+    write(tree / "usr/bin" / kind.program, serves if starts else fails, 0o755)
     if kind.name == "meta":
         write(tree / "usr/bin/influxd-ctl", PYTHON + _named("program", {**names, "@KIND@": "ctl"}), 0o755)
     write(tree / f"usr/lib/influxdb/scripts/{kind.service}.service", _named("service", names))

@@ -63,7 +63,7 @@ class Influx:
         10,000 rows.
         """
         found: list[dict[str, Any]] = []
-        for piece in _chunks(self._call("GET", "/query", {"q": statement, "chunked": "true", **parameters}).body):
+        for piece in chunks(self._call("GET", "/query", {"q": statement, "chunked": "true", **parameters}).body):
             result = piece["results"][0] if "results" in piece else piece
             if error := result.get("error"):
                 if tolerate and tolerate in error:
@@ -97,7 +97,7 @@ class _Response:
     body: str
 
 
-def _chunks(body: str) -> Iterator[dict[str, Any]]:
+def chunks(body: str) -> Iterator[dict[str, Any]]:
     """Split a response into chunks. Before 0.12 they have no separator."""
     decoder = json.JSONDecoder()
     while body:

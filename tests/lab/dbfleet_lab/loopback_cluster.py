@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real InfluxDB Cluster on loopback: one meta node and any number of data nodes."""
+"""A real InfluxDB Cluster on loopback."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ META_CONFIG = """\
 reporting-disabled = true
 hostname = "{host}"
 [meta]
-dir = "{directory}/meta"
+dir = "{directory}"
 bind-address = "{host}:{raft}"
 http-bind-address = "{host}:{http}"
 gossip-frequency = "250ms"
@@ -34,18 +34,28 @@ def address(node: Influxd) -> str:
 
 
 class LoopbackCluster:
-    """Starts the meta node. All processes end with the exit stack."""
+    """Starts the first meta node. All processes end with the exit stack."""
 
     def __init__(self, binaries: Path, directory: Path, stack: ExitStack) -> None:
         self.binaries, self.directory, self._stack = binaries, directory, stack
         self.nodes: list[Influxd] = []
+        self.metas: dict[int, ExitStack] = {}
+        """By HTTP port. Closing one stops that meta node."""
         self.host = loopback.HOST
-        self.port, raft = loopback.ports(2)
-        config = directory / "meta.conf"
-        config.write_text(META_CONFIG.format(host=self.host, directory=directory, raft=raft, http=self.port))
-        command = [str(binaries / "influxd-meta"), "-config", str(config)]
-        stack.enter_context(loopback.running(command, self.host, self.port, directory / "meta.log"))
+        self.port = self.start_meta()
         self.ctl("add-meta", f"{self.host}:{self.port}")
+
+    def start_meta(self) -> int:
+        """Start a meta node that is not a member, and return its HTTP port."""
+        port, raft = loopback.ports(2)
+        config = self.directory / f"meta{port}.conf"
+        config.write_text(
+            META_CONFIG.format(host=self.host, directory=self.directory / f"meta{port}", raft=raft, http=port)
+        )
+        command = [str(self.binaries / "influxd-meta"), "-config", str(config)]
+        self.metas[port] = self._stack.enter_context(ExitStack())
+        self.metas[port].enter_context(loopback.running(command, self.host, port, config.with_suffix(".log")))
+        return port
 
     def ctl(self, *arguments: object) -> None:
         """Run influxd-ctl."""
@@ -61,7 +71,7 @@ class LoopbackCluster:
         config = {
             "": {"hostname": self.host, "gossip-frequency": "250ms"},
             "data": {"cache-snapshot-write-cold-duration": "1s", "compact-full-write-cold-duration": "2s"},
-            "hinted-handoff": {"dir": str(directory / "hh")},
+            "hinted-handoff": {"dir": str(directory / "hh"), "purge-interval": "2s", "retry-max-interval": "1s"},
         }
         self.nodes.append(self._stack.enter_context(Influxd(directory, self.binaries / "influxd", config)))
         return self.nodes[-1]

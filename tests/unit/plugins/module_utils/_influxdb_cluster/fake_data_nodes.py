@@ -17,7 +17,8 @@ class Nodes(object):
     held: the databases of a node's shards. values: by address, the values of the one series. down: addresses.
     """
 
-    def __init__(self, held=(), values=None, down=(), versions=None, queued=0):
+    def __init__(self, held=(), values=None, down=(), versions=None, queued=0, joined=True):
+        self.joined = joined
         self.held, self.values, self.down, self.versions, self.queued = held, values or {}, down, versions or {}, queued
 
     def __call__(self, _params, _members):
@@ -33,6 +34,10 @@ class Nodes(object):
 
     def version(self, address):
         return self.versions.get(address)
+
+    def databases(self, address):
+        self._connect(address)
+        return ["metrics"] if self.joined else []
 
     def with_sizes(self, shards):
         return shards

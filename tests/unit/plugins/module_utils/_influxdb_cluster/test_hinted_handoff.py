@@ -27,7 +27,7 @@ class DataNode(object):
         self.looks = list(looks)
 
     def query(self, text):
-        assert text == "SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'"
+        assert text == "SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
 
@@ -54,7 +54,10 @@ def test_drained_needs_three_empty_polls():
     assert found == {
         "drained": True,
         "bytes": 0,
-        "data_nodes": [{"host": "data1", "port": 8086, "queues": {}}, {"host": "data2", "port": 9086, "queues": {"4": 0}}],
+        "data_nodes": [
+            {"host": "data1", "port": 8086, "queues": {}, "enabled": True},
+            {"host": "data2", "port": 9086, "queues": {"4": 0}, "enabled": True},
+        ],
     }
     assert slept == [10.0, 10.0]
 
@@ -98,3 +101,9 @@ def test_an_empty_node_list_is_refused():
 def test_enterprise_1_2_reports_only_the_queue_depth(depth):
     rows = stats(4) + [{"_name": "hh_processor", "_tags": None, "queueDepth": depth}]
     assert read(DataNode(rows), DataNode(stats(0)), node_id=5)[0]["drained"] == (depth == 0)
+
+
+def test_disabled_handoff_is_reported():
+    off, other = ([{"_name": name, "_tags": None, "enabled": False}] for name in ("config-hh", "config-ae"))
+    found = read(DataNode(stats(0) + off), DataNode(stats(0) + other))[0]
+    assert [node["enabled"] for node in found["data_nodes"]] == [False, True]

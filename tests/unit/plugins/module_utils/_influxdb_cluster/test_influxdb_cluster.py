@@ -321,3 +321,18 @@ def test_gossip_that_no_meta_node_confirms_is_read_again(cluster):
     member = cluster.answers[LEADER]["/show-cluster"]["meta"][0]
     current, member["version"] = member["version"], "1.8.10-c1.1.2"
     assert list(cluster.read(patience=30, sleep=lambda _seconds: member.update(version=current))["versions"]) == [current]
+
+
+def test_an_owner_that_lacks_its_shard_is_no_replica(cluster):
+    [shard] = [shard for shard in cluster.shards if shard["id"] == 10]
+    shard["owners"][0]["err"] = "not found"
+    found = cluster.read(sleep=lambda _seconds: None)
+    assert ids(found) == ["shard-copy-lost", "shard-copy-single"]
+    assert found["problems"][0]["members"] == [shard["owners"][0]["tcpAddr"]]
+    assert ids(cluster.read(sleep=lambda _seconds: shard["owners"][0].update(err=""))) == []
+
+
+def test_a_shard_that_was_never_written_is_not_lost(cluster):
+    for owner in cluster.shards[0]["owners"]:
+        owner["err"] = "not found"
+    assert ids(cluster.read()) == []

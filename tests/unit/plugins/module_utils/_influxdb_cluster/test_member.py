@@ -8,6 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import copy
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -66,7 +68,7 @@ def change(leader, check_mode=False, nodes=None, **params):
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
     given.update({"state": "present", "force": False, "accept": []}, **params)
-    found = set_member(given, lambda target: leader, check_mode, slept.append, nodes or Nodes())
+    found = set_member(given, getattr(leader, "connect", lambda target: leader), check_mode, slept.append, nodes or Nodes())
     return found, len(slept)
 
 
@@ -131,16 +133,57 @@ def test_a_member_that_is_down_goes_only_by_force():
     assert leader.asked == [("remove", "data1:8088", True)]
 
 
-def test_a_meta_node_leaves_by_itself_while_it_is_up():
-    leader = Leader([META, DATA])
-    assert change(leader, kind="meta", address="meta1:8091", state="absent")[0]["changed"]
-    assert leader.asked == [("remove", "meta1:8091", False)]
+class MetaNodes(Leader):
+    """meta1 leads. states: of each meta node in turn, u for up, d for down, and i for isolated."""
+
+    def __init__(self, states):
+        self.states = {"meta{0}".format(number): state for number, state in enumerate(states, 1)}
+        Leader.__init__(self, [dict(META, address=host + ":8091", tcp_address=host + ":8089") for host in sorted(self.states)] + [DATA])
+
+    def connect(self, target):
+        node = copy.copy(self)
+        node.status = lambda: self._status(target["host"])
+        node.members, node.remove = self.members, self.remove
+        return node
+
+    def _status(self, host):
+        if self.states[host] == "d":
+            raise FleetError("connection refused", reason="unreachable")
+        peers = sorted(name + ":8089" for name in self.states)
+        return {"raft_address": host + ":8089", "leader": "meta1:8089" if self.states[host] == "u" else None, "peers": peers}
 
 
-def test_a_meta_node_that_is_not_queried_cannot_leave():
-    other = dict(META, id=3, address="meta3:8091", tcp_address="meta3:8089")
-    with pytest.raises(FleetError, match="list all meta nodes"):
-        change(Leader([META, other]), kind="meta", address="meta3:8091", state="absent")
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(
+    "states, number, force, reason",
+    [
+        ("u", 1, False, "last-meta"),
+        ("u", 1, True, "last-meta"),
+        ("uu", 2, False, None),
+        ("uuu", 1, False, None),
+        ("uud", 2, False, "meta-majority"),
+        ("uud", 1, True, "meta-majority"),
+        ("uui", 2, False, "meta-majority"),
+        ("uud", 3, False, "unreachable"),
+        ("uud", 3, True, None),
+        ("uuuud", 2, False, None),
+        ("uuudd", 2, False, "meta-majority"),
+    ],
+)
+def test_a_meta_node_is_removed_only_if_a_majority_of_the_others_responds(states, number, force, reason, check_mode):
+    cluster, address, refusal = MetaNodes(states), "meta{0}:8091".format(number), None
+    try:
+        change(cluster, check_mode, kind="meta", address=address, state="absent", force=force)
+    except FleetError as error:
+        refusal = error.facts["reason"]
+    assert (refusal, cluster.asked) == (reason, [] if reason or check_mode else [("remove", address, force)])
+
+
+def test_a_listed_data_node_that_does_not_know_the_cluster_is_not_present():
+    with pytest.raises(FleetError, match="lost its meta directory"):
+        change(Leader([META, DATA], [SHARED]), nodes=Nodes(joined=False))
+    assert not change(Leader([META, DATA]), nodes=Nodes(joined=False))[0]["changed"]
+    assert not change(Leader([META, DATA], [SHARED]), nodes=Nodes(down=["data1:8088"]))[0]["changed"]
 
 
 def test_check_mode_changes_nothing():

@@ -18,9 +18,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.rebalance import Rebalance
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.fake_data_nodes import Nodes
 
-NOW = "2026-12-19T12:00:00Z"
+THEN, NOW = "2026-12-13T00:00:00Z", "2026-12-19T12:00:00Z"
 DATA = ["data1:8088", "data2:8088", "data3:8088"]
 GB = 10**9
+LOST = (None, None)
 
 
 class Cluster(object):
@@ -29,13 +30,17 @@ class Cluster(object):
     def __init__(self, data_nodes=tuple(DATA)):
         self.data_nodes = list(data_nodes)
         self.releases = {}
-        self.time = float(calendar.timegm(time.strptime(NOW, "%Y-%m-%dT%H:%M:%SZ")))
+        self.time = self._seconds(NOW)
         self.rows = []
         self.nodes = Nodes()
         self.copied = []
         self.removed = []
         self.truncations = 0
         self.while_copying = lambda row, destination: None
+
+    @staticmethod
+    def _seconds(text):
+        return float(calendar.timegm(time.strptime(text, "%Y-%m-%dT%H:%M:%SZ")))
 
     def shard(self, size, owners, replicas=2, **changes):
         """Add one of so many bytes. heat: until when it is hot."""
@@ -50,7 +55,7 @@ class Cluster(object):
             "truncated": None,
             "heat": 0,
             # By owner: bytes, and when something was written last.
-            "copies": {"data{0}:8088".format(number): (size, "then") for number in owners},
+            "copies": {"data{0}:8088".format(number): (size, THEN) for number in owners},
         }
         self.rows.append(dict(row, **changes))
         return self.rows[-1]
@@ -86,10 +91,11 @@ class Cluster(object):
 
     def copy_shard(self, number, source, destination):
         row = self.rows[number - 1]
-        assert destination not in row["copies"], "this would replace newer points"
-        assert self.time >= row["heat"], "points would be missing"
+        assert row["copies"].get(destination, LOST) == LOST, "this would replace newer points"
+        assert self.time >= self._seconds(row["truncated"] or row["end"]), "points would be missing"
         row["copies"][destination] = row["copies"][source]
         self.copied.append((number, source, destination))
+        self.nodes.values[destination] = self.nodes.values.get(source, ())
         self.while_copying(row, destination)
 
     def remove_shard(self, number, source):
@@ -155,13 +161,25 @@ def test_check_mode_plans_the_same_and_changes_nothing(cluster):
     }
 
 
-def test_current_shards_are_closed_once_and_copied_when_they_are_cold(cluster):
+def test_current_shards_are_closed_once_and_copied_without_waiting_for_compaction(cluster):
     cluster.shard(1 * GB, [1], end="2026-12-21T00:00:00Z")
     found = cluster.run()
-    assert (found["truncated"], [step["shard"] for step in found["left"]], cluster.copied) == ([1], [1], [])
+    assert (found["truncated"], found["left"], cluster.owners()) == ([1], [], [[1, 2]])
     assert not cluster.run()["changed"]
-    assert cluster.run(wait=7200)["left"] == []
-    assert (cluster.truncations, cluster.owners()) == (1, [[1, 2]])
+    assert cluster.truncations == 1
+
+
+def test_a_shard_that_is_still_written_waits(cluster):
+    cluster.shard(1 * GB, [1], heat=cluster.time + 3600)["copies"][DATA[0]] = (GB, NOW)
+    assert ([step["shard"] for step in cluster.run()["left"]], cluster.copied) == ([1], [])
+    assert (cluster.run(wait=60)["left"], cluster.owners()) == ([], [[1, 2]])
+
+
+def test_an_early_copy_that_revives_deleted_values_is_repeated_when_the_shard_is_cold(cluster):
+    cluster.shard(1 * GB, [1], heat=cluster.time + 3600)
+    cluster.while_copying = lambda _row, destination: cluster.nodes.values.update({destination: [1]})
+    assert (len(cluster.run()["left"]), cluster.removed, len(cluster.copied)) == (1, [(1, DATA[1])], 1)
+    assert (cluster.run(wait=7200)["left"], cluster.owners()) == ([], [[1, 2]])
 
 
 def test_a_data_node_without_shards_takes_part_from_now_on(cluster):
@@ -189,7 +207,7 @@ def test_shards_are_moved_only_on_request(cluster):
 
 def test_a_surplus_replica_is_removed_if_another_is_equal(cluster):
     cluster.shard(2 * GB, [1, 2, 3])
-    cluster.shard(2 * GB, [1, 2, 3])["copies"].update({"data1:8088": (5, "then"), "data2:8088": (6, "then")})
+    cluster.shard(2 * GB, [1, 2, 3])["copies"].update({"data1:8088": (5, THEN), "data2:8088": (6, THEN)})
     assert cluster.run()["plan"] == []
     cluster.run(remove=True)
     assert [len(owners) for owners in cluster.owners()] == [2, 3]
@@ -211,19 +229,19 @@ def test_what_is_written_during_the_copy_is_not_missing_in_it(cluster):
     """The copy is removed, and made again."""
 
     def write_once(row, _destination):
-        row["copies"]["data1:8088"] = (row["copies"]["data1:8088"][0] + 1, "now")
+        row["copies"]["data1:8088"] = (row["copies"]["data1:8088"][0] + 1, NOW)
         cluster.while_copying = lambda row, destination: None
 
     cluster.shard(1 * GB, [1])
     cluster.while_copying = write_once
     cluster.run()
     assert cluster.removed == [(1, "data2:8088")]
-    assert set(cluster.rows[0]["copies"].values()) == {(GB + 1, "now")}
+    assert set(cluster.rows[0]["copies"].values()) == {(GB + 1, NOW)}
 
 
 def test_a_copy_that_is_interrupted_again_and_again_ends_the_run(cluster):
     def cut_off(row, destination):
-        row["copies"][destination] = (5, "then")
+        row["copies"][destination] = (5, THEN)
 
     cluster.shard(1 * GB, [1])
     cluster.while_copying = cut_off
@@ -238,7 +256,7 @@ def test_a_copy_that_fails_leaves_the_others_verified(cluster):
         if row["id"] == 2:
             del row["copies"][destination]
             raise FleetError("dial tcp: connection refused", reason="server")
-        row["copies"][destination] = (5, "then")
+        row["copies"][destination] = (5, THEN)
 
     cluster.shard(2 * GB, [1])
     cluster.shard(1 * GB, [1])
@@ -297,11 +315,53 @@ def test_a_data_node_that_went_down_just_now_is_noticed(cluster):
     assert cluster.run()["unread"] == [1]
 
 
-def test_a_data_node_that_lost_its_copy_is_named(cluster):
-    cluster.shard(1 * GB, [1, 2])["copies"]["data2:8088"] = (None, None)
-    with pytest.raises(FleetError, match="these shards: 1 of data2:8088") as caught:
-        cluster.run()
-    assert caught.value.facts["reason"] == "copy-lost"
+def replaced(cluster):
+    """data2 has lost an old shard and a current one. Another current one has only what was written since."""
+    cluster.data_nodes = DATA[:2]
+    for end in ("2026-12-14T00:00:00Z", "2026-12-21T00:00:00Z", "2026-12-21T00:00:00Z"):
+        cluster.shard(1 * GB, [1, 2], end=end, retention_policy=str(len(cluster.rows)))["copies"][DATA[1]] = LOST
+    cluster.rows[2]["copies"][DATA[1]] = (2 * GB, THEN)
+    cluster.nodes.values = {DATA[0]: [1, 2], DATA[1]: [2]}
+
+
+def test_one_run_restores_a_replaced_data_node(cluster):
+    replaced(cluster)
+    planned = cluster.run(check_mode=True, accept=["future-points"])["plan"]
+    assert sorted((step["shard"], step["action"], step["source"]) for step in planned) == [
+        (1, "copy", DATA[0]),
+        (2, "copy", DATA[0]),
+        (3, "copy", DATA[0]),
+        (3, "remove", DATA[1]),
+    ]
+    assert (cluster.copied, cluster.removed) == ([], [])
+    assert cluster.run(compare=True, accept=["future-points"])["left"] == []
+    assert [row["copies"] for row in cluster.rows] == [dict.fromkeys(DATA[:2], (GB, THEN))] * 3
+    assert not cluster.run()["changed"]
+
+
+def test_a_replaced_node_keeps_values_that_it_alone_has(cluster):
+    replaced(cluster)
+    cluster.nodes.values[DATA[1]] = [3]
+    assert (refusal(cluster, accept=["future-points"]), cluster.removed) == ("replica-differs", [])
+
+
+def test_a_replica_that_its_owner_reports_is_not_overwritten(cluster):
+    cluster.shard(1 * GB, [1, 2])["copies"][DATA[1]] = LOST
+    cluster.nodes.statistics = lambda _address, _name: [{"tags": {"id": "1"}}]
+    assert (refusal(cluster), cluster.copied) == ("copy-lost", [])
+
+
+def test_a_lost_replica_needs_disk_space(cluster):
+    cluster.shard(1 * GB, [1, 2])["copies"][DATA[1]] = LOST
+    assert (cluster.run(room=dict.fromkeys(DATA, 0))["without_room"], cluster.copied) == ([1], [])
+
+
+def test_a_difference_may_be_a_missed_deletion(cluster):
+    cluster.shard(1 * GB, [1, 2, 3], replicas=3)
+    cluster.nodes.values = {DATA[0]: [1, 2], DATA[1]: [1], DATA[2]: [1]}
+    with pytest.raises(FleetError, match=r"What to do: if the values were deleted .* repeat the DELETE"):
+        cluster.run(compare=True)
+    assert cluster.removed == []
 
 
 def test_statistics_of_data_nodes_stay_where_they_are(cluster):
@@ -345,6 +405,7 @@ def test_equal_size_does_not_permit_a_removal(cluster, owners):
     for each in owners:
         cluster.shard(1 * GB, each, replicas=1, retention_policy=str(len(cluster.rows)))
     cluster.nodes.values = {DATA[0]: [1], DATA[1]: [2]}
+    cluster.while_copying = lambda _row, destination: cluster.nodes.values.update({destination: [2]})
     assert (refusal(cluster, remove=True), cluster.removed) == ("replica-differs", [])
 
 

@@ -19,6 +19,7 @@ USER = files.message((1, b"root"), (2, b"$2a$10$hash"), (3, 1))
 
 class Leader(UserApi):
     def __init__(self, version, obeys=True):
+        self.hashed = "$2a$10$hash"
         self.url, self.version, self.obeys, self.commands = "meta", version, obeys, []
 
     def status(self):
@@ -29,7 +30,7 @@ class Leader(UserApi):
 
     def _exchange(self, method, path, form):
         self.commands += [form] if method == "POST" else []
-        return 200, json.dumps({"users": [{"name": "root"}] if self.commands and self.obeys else None})
+        return 200, json.dumps({"users": [{"name": "root", "hash": self.hashed}] if self.commands and self.obeys else None})
 
 
 def copy(tmp_path, leader, check_mode=False, users=None):
@@ -54,3 +55,10 @@ def test_enterprise_is_not_sent_the_internal_call(tmp_path, version):
 def test_failures_name_the_user(tmp_path, users, message):
     with pytest.raises(FleetError, match=message):
         copy(tmp_path, Leader("1.8.11-c1.2.0", obeys=False), users=users)
+
+
+def test_a_namesake_is_identical_only_with_the_same_hash(tmp_path):
+    leader = Leader("1.8.11-c1.2.0")
+    assert [copy(tmp_path, leader)["identical"] for _run in range(2)] == [[], ["root"]]
+    leader.hashed = "$2a$10$other"
+    assert copy(tmp_path, leader)["identical"] == []

@@ -31,14 +31,17 @@ def node(member: dict[str, Any], **changes: Any) -> dict[str, Any]:
         "service": SERVICE,
         "settings": {},
         "installed": "1.8.10-c1.1.2",
+        "version": "1.1.2",
         "resume": None,
         **changes,
     }
 
 
-def cluster(*problems: str, members: Any = (META, DATA), of: str = "meta1:8091") -> dict[str, Any]:
+def cluster(*problems: str, members: Any = (META, DATA), of: str = "meta1:8091", metas: int = 3) -> dict[str, Any]:
     told = [{"id": one, "message": f"{one} is wrong. What to do: mend it.", "members": [of]} for one in problems]
-    return {"members": list(members), "problems": told}
+    peers = [f"meta{number + 1}:8089" for number in range(metas)]
+    statuses = [{"reached": True, "raft_address": peer, "leader": peers[0], "peers": peers} for peer in peers]
+    return {"members": list(members), "problems": told, "meta_nodes": statuses, "leader": peers[0]}
 
 
 def found(
@@ -66,11 +69,35 @@ def test_a_healthy_cluster_has_no_findings() -> None:
         ("member-silent", "error"),
         ("shard-copies-missing", "blocker"),
         ("shard-copy-single", "blocker"),
+        ("shard-copy-lost", "blocker"),
         ("shard-unowned", "warning"),
     ],
 )
 def test_cluster_problems_become_findings(problem: str, severity: str) -> None:
     assert found(node(DATA), cluster(problem)) == [(problem, severity)]
+
+
+def test_fewer_than_three_meta_nodes_lose_their_majority_in_a_restart() -> None:
+    assert [found(node(META), cluster(metas=count)) for count in (1, 2, 3)] == [[("meta-majority", "warning")]] * 2 + [
+        []
+    ]
+
+
+@pytest.mark.parametrize(
+    ("owners", "target", "direction", "is_refused"),
+    [
+        (2, "1.2.0", "upgrade", True),
+        (2, "", "rollback", True),
+        (1, "1.2.0", "upgrade", False),
+        (2, "1.1.2", "upgrade", False),
+    ],
+)
+def test_replicated_shards_need_hinted_handoff(owners: int, target: str, direction: str, is_refused: bool) -> None:
+    handoff = {**DRAINED, "data_nodes": [{"host": "data2", "queues": {}, "enabled": False}]}
+    there = {**cluster(), "shards": [{"owners": [{}] * owners}]}
+    assert (
+        found(node(DATA), there, handoff, target, direction=direction) == [("handoff-disabled", "blocker")] * is_refused
+    )
 
 
 def test_a_cluster_that_cannot_be_queried_is_an_error() -> None:

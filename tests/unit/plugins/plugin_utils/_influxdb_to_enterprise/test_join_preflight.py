@@ -134,3 +134,53 @@ def test_rollback_findings():
     assert join_checks.rollback_findings(JOIN | {"phase": "replacing"}, {"msg": "down"}) == []
     assert ids(join_checks.rollback_findings(JOIN | {"damaged": ["/d"]}, CLUSTER)) == ["rollback-removed"]
     assert ids(join_checks.resume_findings([], JOIN | {"phase": "restoring"}, {}, 0)) == ["join-unfinished"]
+
+
+MEMBER = """
+[meta]
+  meta-tls-enabled = true
+  meta-auth-enabled = true
+  meta-internal-shared-secret = "hidden too"
+[coordinator]
+  https-enabled = true
+  https-insecure-tls = true
+"""
+TLS = {"https-enabled": True, "https-certificate": "/c.pem", "https-insecure-tls": False}
+SECURED = OPTIONS | {"version": "1.8.11-c1.2.0", "meta_ssl": True, "config": {"coordinator": TLS}}
+
+
+def peering(options, text=MEMBER, environment=None):
+    file = {"content": base64.b64encode(text.encode())} if text else {"unreachable": True}
+    found = join_config.config_facts(
+        FILE, NODE, options, {"host": "d1", "environment": environment or {}, "file": file}
+    )
+    assert "hidden" not in str(found)
+    return join_checks.cluster_findings(CLUSTER, found, {"auth_enabled": True}, {})
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        ({"meta_ssl": False}, ["meta-tls-enabled = true (influxdb_to_enterprise_ssl)"]),
+        ({"shared_secret": ""}, ["meta-auth-enabled = true", "influxdb_enterprise_internal_shared_secret"]),
+        ({"shared_secret": "hidden other"}, ["the same [meta] meta-internal-shared-secret"]),
+        ({"config": {}}, ["[coordinator] https-enabled = true", "https-insecure-tls", "https-certificate"]),
+    ],
+)
+def test_each_missing_setting_for_talking_to_the_cluster_is_named(options, words):
+    [found] = peering(SECURED | options)
+    assert (found["id"], [one for one in words if one not in found["message"]]) == ("join-config", [])
+
+
+def test_the_members_effective_settings_count():
+    assert peering(SECURED) == []
+    assert (
+        peering(SECURED | {"shared_secret": "x"}, environment={"INFLUXDB_META_META_INTERNAL_SHARED_SECRET": "***"})
+        == []
+    )
+    assert (
+        "https-enabled = false"
+        in peering(SECURED, environment={"INFLUXDB_COORDINATOR_HTTPS_ENABLED": "0"})[0]["message"]
+    )
+    assert ids(peering(SECURED, text="")) == ["peer-unchecked"]
+    assert "/c.pem" in join_config.config_facts(FILE, NODE, SECURED)["files"]

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import checks, migration
 
@@ -203,3 +204,13 @@ def test_a_database_that_was_created_during_the_run_is_noticed() -> None:
     old, new = ({"databases": [{"name": name, "continuous_queries": []}], "users": []} for name in ("old", "new"))
     began = migration.with_metadata(move(), old, [])
     assert [migration.added(began, new, patterns) for patterns in ([], ["old"])] == [["database new"], []]
+
+
+@pytest.mark.parametrize(("access", "severity"), [("refused", "blocker"), ("allowed", "warning")])
+def test_namesakes_with_another_password_are_listed_with_their_gains(access: str, severity: str) -> None:
+    side = {"service": {"anonymous": {QUERY: access}, "jobs": {}, "administrators": {}}}
+    observed = {"server": side, "data_nodes": [side], "user": "root", "joins": True, "shared_login": "root"}
+    trial = {**NOTHING, "namesakes": {"root": [], "copied": [], "reader": ["READ on metrics"]}}
+    [found] = checks.against_the_move(move(), CLUSTER, trial, {"identical": ["copied"]}, (), observed)
+    assert (found["id"], found["severity"]) == ("user-exists", severity)
+    assert found["message"].endswith("server's: reader (gains READ on metrics)")

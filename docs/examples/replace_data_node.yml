@@ -1,0 +1,42 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Uses the cluster's inventory. Needs meta_nodes, and the cluster addresses failed and replacement, which may be the same.
+- name: Replace a failed data node of an InfluxDB cluster
+  hosts: influxdb_enterprise[0]
+  gather_facts: false
+  vars:
+    connection_options:
+      meta_nodes: "{{ meta_nodes }}"
+      data_nodes: "{{ data_nodes | default([]) }}"
+      ssl: "{{ influxdb_rebalance_ssl | default(false) }}"
+      ca_path: "{{ influxdb_enterprise_ca_path | default(none) }}"
+      username: "{{ influxdb_enterprise_admin_user | default('') }}"
+      password: "{{ influxdb_enterprise_admin_password | default('') }}"
+  module_defaults:
+    dbfleet.upgrade.influxdb_cluster_info: "{{ connection_options }}"
+    dbfleet.upgrade.influxdb_cluster_member: "{{ connection_options }}"
+  tasks:
+    - name: Find the members that do not take part in the cluster
+      dbfleet.upgrade.influxdb_cluster_info:
+      delegate_to: localhost
+      register: cluster
+
+    - name: Remove the failed node, if the others can read each of its shards
+      dbfleet.upgrade.influxdb_cluster_member:
+        kind: data
+        address: "{{ failed }}"
+        state: absent
+        force: true
+        accept: [verification-partial]
+      delegate_to: localhost
+      when: failed in cluster.members | rejectattr('version') | map(attribute='address')
+
+    - name: Add the empty replacement
+      dbfleet.upgrade.influxdb_cluster_member:
+        kind: data
+        address: "{{ replacement }}"
+      delegate_to: localhost
+
+- name: Copy the missing replicas
+  ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_rebalance
