@@ -84,7 +84,8 @@ class ServiceState(object):
         # type: (str) -> None
         replaced = [entry["dest"] for entry in self.copies.before().get("files", [])]
         directories = [path for path in self.request.preserve if os.path.isdir(path)]
-        facts = dict(self.facts(package), package=package, preserve=directories, taken=self.node.now())
+        parents = [tools.ownership(top) for path in directories for top, _directories, _names in os.walk(path)]
+        facts = dict(self.facts(package), package=package, preserve=directories, parents=parents, taken=self.node.now())
         self._saved.take(sorted(set(replaced + _files_in(self.request.preserve))), [], facts)
 
     def is_pending(self):
@@ -102,6 +103,9 @@ class ServiceState(object):
             is_usable = (fallback or not self.copies.tracks_edits()) and not self.copies.served()
             return self._restore_from(self.copies, self.copies.restore_service_files(include_packaged=back)) if is_usable else []
         saved = self._saved.before()
+        for parent in [one for one in saved.get("parents", []) if not os.path.lexists(one["path"])]:  # the other package lacks it
+            os.makedirs(parent["path"], 0o700)
+            tools.restore_owner(dict(parent, below=False))
         self._saved.tidy()
         paths = [entry["dest"] for entry in saved["files"] + saved["service"] if entry.get("stays", True)]
         changed = self._saved.restore_files([path for path in paths if not _was_edited_after_reboot(path, saved)])

@@ -38,6 +38,14 @@ def test_the_runtime_directory_is_restored_and_the_pid_file_only_for_its_process
     assert os.listdir(host.path("run/influxdb")) == ["sockets"]
 
 
+def test_a_preserved_directory_that_the_other_package_lacks_comes_back(host, tmpdir):
+    tmpdir.ensure("site/local.d/README").dirpath().chmod(0o750)
+    install = host.install
+    host.install = lambda path: (tmpdir.join("site/local.d").remove(), install(path))
+    assert swaps.swap(host, preserve=[host.path("site/local.d")])["outcome"] == "swapped"
+    assert (os.listdir(host.path("site/local.d")), swaps.mode_of(host.path("site/local.d"))) == (["README"], 0o750)
+
+
 @pytest.mark.parametrize("state", ["swapped", "restored"])
 def test_downtime_excludes_the_part_of_the_installation_in_which_the_server_responds(host, monkeypatch, state):
     monkeypatch.setattr(outage, "INTERVAL", 0.001)
