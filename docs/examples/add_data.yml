@@ -15,7 +15,6 @@
             port: "{{ meta_port | default(8091) }}"
         username: "{{ admin_user | default(omit) }}"
         password: "{{ admin_password | default(omit) }}"
-        kind: data
         address: "{{ address }}"
         data_nodes:
           - address: "{{ address }}"

@@ -1,7 +1,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Uses the cluster's inventory. Needs meta_nodes, and the cluster addresses failed and replacement, which may be the same.
+# Uses the cluster's inventory. Needs meta_nodes, the cluster addresses failed and replacement, which may be the same,
+# and replacement_host: the inventory name of a host with an empty, stopped data node.
 - name: Replace a failed data node of an InfluxDB cluster
   hosts: influxdb_enterprise[0]
   gather_facts: false
@@ -32,11 +33,21 @@
       delegate_to: localhost
       when: failed in cluster.members | rejectattr('version') | map(attribute='address')
 
-    - name: Add the empty replacement
+    # Any earlier, the others would send it the failed node's writes.
+    - name: Start the replacement
+      ansible.builtin.service:
+        name: influxdb
+        state: started
+      delegate_to: "{{ replacement_host }}"
+      become: true
+
+    - name: Add the replacement
       dbfleet.upgrade.influxdb_cluster_member:
         kind: data
         address: "{{ replacement }}"
       delegate_to: localhost
+      register: added
+      until: added.reason | default('') != 'node-unchecked'
 
 - name: Copy the missing replicas
   ansible.builtin.import_playbook: dbfleet.upgrade.influxdb_rebalance

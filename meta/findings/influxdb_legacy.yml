@@ -46,9 +46,9 @@ forks-few:
   meaning: The cluster has more nodes than Ansible has forks.
   action: Raise `--forks`.
 future-points:
-  severity: warning
-  meaning: There are shards for future times. 0.8 does not migrate such points, so the verification reports them as lost.
-  action: Export and delete them before the upgrade, and write them again afterwards.
+  severity: blocker
+  meaning: There are points with future times, which 0.8 does not migrate.
+  action: Export them, accept the finding, and write them again after the upgrade.
 layout:
   severity: error
   meaning: "`[storage] dir` and `[raft] dir` are not `db` and `raft` under one parent, or a data path is relative."
@@ -65,6 +65,10 @@ markers-left:
   severity: error
   meaning: An earlier attempt marked 0.7 shards as migrated, so 0.8 would skip them.
   action: Remove the `MIGRATED` files.
+migration-unchecked:
+  severity: blocker
+  meaning: The series of 0.7 could not be inspected, so the migration may fail after the switch.
+  action: Follow the message.
 migration-unproved:
   severity: blocker
   meaning: The 0.7 shards are marked as migrated, but there is no verification record.
@@ -85,6 +89,10 @@ old-shards-gone:
   severity: error
   meaning: A rollback needs the 0.7 shards, which were removed without a backup.
   action: Restore your own backup into an installation of 0.7.
+open-files:
+  severity: blocker
+  meaning: 0.8 has a shard for each database and space, and would exceed the service's limit of open files.
+  action: Raise the limit and restart InfluxDB, or set `max-open-shards` in `[storage]`.
 pause:
   severity: error
   meaning: "`influxdb_legacy_pause` is not a Go duration."
@@ -93,6 +101,10 @@ raft-missing:
   severity: error
   meaning: The raft directory is empty, so 0.8 would mark every shard without migrating it.
   action: Check `[raft] dir`.
+series-names:
+  severity: error
+  meaning: 0.8 cannot migrate a series with a backslash, double quote or tilde in its name, or a tilde in a column's name.
+  action: Copy its points to another series and delete them. A series with a tilde must be dropped.
 service-not-running:
   severity: error
   meaning: The service is stopped, so its data cannot be read.

@@ -71,7 +71,7 @@ class ActionModule(FollowingAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
         result: Answer = super().run(tmp, task_vars)
         arguments = dict(self._task.args)
-        if self._task.check_mode:  # no swap ran
+        if self._task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
             result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
             return result
         arguments.setdefault("run", uuid.uuid4().hex)

@@ -11,10 +11,12 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   meta_nodes:
-    description: The address of every meta node of the cluster.
+    description:
+      - The address of every meta node of the cluster.
+      - A single one is enough while it is up, if the module's host can reach the others by their cluster addresses.
     type: list
     elements: dict
-    required: true
+    default: [{host: localhost}]
     suboptions:
       host:
         description: Name or address of the meta node, as seen from the host on which the module runs. Never a load balancer's.

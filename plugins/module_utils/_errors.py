@@ -74,6 +74,8 @@ def run(module, action):
     if module.no_log_values:
         result = without_secrets(result, module.params, module.no_log_values)
         module.no_log_values = set()
+    for warning in result.pop("warnings", ()):
+        module.warn(warning)
     # Outside the handler: ansible-core 2.19 and later would add the unmasked exception to the traceback.
     end(**result)
 

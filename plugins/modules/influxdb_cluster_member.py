@@ -36,7 +36,7 @@ options:
     description: V(meta) or V(data).
     type: str
     choices: [meta, data]
-    required: true
+    default: data
   address:
     description:
       - The member's C(host:port), which all other members must be able to reach. Use C(http-bind-address) of a meta
@@ -72,15 +72,10 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Add a data node
+- name: Add a data node, as influxd-ctl add-data does on a meta node
   dbfleet.upgrade.influxdb_cluster_member:
-    meta_nodes:
-      - host: meta1.example.com
-      - host: meta2.example.com
-      - host: meta3.example.com
-    kind: data
     address: data3.example.com:8088
-  delegate_to: localhost
+  delegate_to: meta1.example.com
 
 - name: Remove a meta node that is permanently lost
   dbfleet.upgrade.influxdb_cluster_member:
@@ -129,7 +124,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SPEC = spec(
-    kind={"type": "str", "choices": ["meta", "data"], "required": True},
+    kind={"type": "str", "choices": ["meta", "data"], "default": "data"},
     address={"type": "str", "required": True},
     state={"type": "str", "choices": ["present", "absent"], "default": "present"},
     force={"type": "bool", "default": False},

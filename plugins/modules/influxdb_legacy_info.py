@@ -24,10 +24,10 @@ options:
   gather:
     description:
       - The facts to gather. The version is always returned, and needs no credentials.
-      - V(metadata) and V(shards) need a cluster administrator. V(storage) needs read access to the data directory.
+      - V(metadata) and V(shards) need a cluster administrator. V(storage) needs read access to the data directory. V(migration) needs both.
     type: list
     elements: str
-    choices: [metadata, shards, storage]
+    choices: [metadata, shards, storage, migration]
     default: [metadata, shards, storage]
 seealso:
   - module: dbfleet.upgrade.influxdb_migrate_data
@@ -159,6 +159,23 @@ storage:
         - Whether a migration is running, according to O(log_file) and the markers; null without a log.
         - The API cannot report this without starting a migration.
       type: bool
+migration:
+  description: What the migration of a 0.7 server will meet.
+  returned: when O(gather) has V(migration)
+  type: dict
+  contains:
+    unmigratable:
+      description: The C(database) and C(series) of each series on this node that 0.8 cannot migrate, because of its name or a column's.
+      type: list
+      elements: dict
+    future:
+      description: The C(database), C(series) and number of C(points), up to 10,000, that are dated more than 30 seconds ahead.
+      type: list
+      elements: dict
+    contents:
+      description: For each shard on this node, pairs of a database and the default shard space that its series go to.
+      type: dict
+      sample: {"00001": [[metrics, short_term]]}
 reason:
   description:
     - V(release) if the server is not 0.7 or 0.8; otherwise V(credentials), V(tls), V(unreachable) or V(server).
@@ -166,24 +183,40 @@ reason:
   type: str
 """
 
+import time
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import forecast
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy, shards_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
 
 PARTS = ["metadata", "shards", "storage"]
 OPTIONS = dict(
-    ARGUMENTS, gather={"type": "list", "elements": "str", "choices": PARTS, "default": PARTS}, **STORAGE_ARGUMENTS
+    ARGUMENTS, gather={"type": "list", "elements": "str", "choices": PARTS + ["migration"], "default": PARTS}, **STORAGE_ARGUMENTS
 )
+
+
+def gather(client, params):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    found = read_legacy(client, params)
+    if "migration" in params["gather"]:
+        found["migration"] = forecast(client, Storage(params["data_dir"]).old_shards(), shards_of(client.shards()), time.time())
+    return found
 
 
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: read_legacy(connect(module.params), module.params))
+    run(module, lambda: gather(connect(module.params), module.params))
 
 
 if __name__ == "__main__":

@@ -15,11 +15,12 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Runs C(influxd backup) against the running server. Each attempt gets a new directory below O(dest).
-  - The backup must be fully readable, match O(expect) exactly, and list every shard in O(shards), O(data_dir) and O(wal_dir), except
-    those of C(_internal). If a shard were missing, the new version would reuse its id for other data.
+  - The backup must be fully readable, and list every shard in O(data_dir) and O(wal_dir) except those of C(_internal). If a shard were
+    missing, the new version would reuse its id for other data. It must also match O(expect) and O(shards), if they are given.
   - If F(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and F(verified.json) in O(dest)
     names the verified one.
   - A verified backup is reused while F(raft.db) is unchanged.
+  - Does nothing on a node whose metastore is already migrated.
   - Needs root. The service's user needs no access to O(dest).
 attributes:
   check_mode:
@@ -31,15 +32,13 @@ options:
     type: path
     required: true
   expect:
-    description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata).
+    description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata), to compare the backup with.
     type: dict
-    required: true
   shards:
     description:
       - The server's current RV(dbfleet.upgrade.influxdb_info#module:shards). Expired shards and those of C(_internal) are skipped.
     type: list
     elements: dict
-    required: true
   program:
     description: Path of the running version's influxd.
     type: path
@@ -64,22 +63,16 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Query the metadata that the backup must contain
-  dbfleet.upgrade.influxdb_info:
-    host: "{{ inventory_hostname }}"
-    gather: [version, metadata, shards]
-  delegate_to: localhost
-  register: influxdb_seen
-
 - name: Back up the metastore
   dbfleet.upgrade.influxdb_metastore_backup:
-    dest: /var/lib/dbfleet/backup/influxdb-0.11.1-1.4.3/metastore
-    expect: "{{ influxdb_seen.metadata }}"
-    shards: "{{ influxdb_seen.shards }}"
-  register: influxdb_metastore
+    dest: /var/backups/influxdb-metastore
 """
 
 RETURN = r"""
+migrated:
+  description: Whether F(meta.db) has already replaced F(raft.db). The other results then describe an earlier backup in O(dest), if any.
+  returned: success
+  type: bool
 path:
   description: Path of the verified backup. If check mode skips the backup, this and its other details are null.
   returned: success
@@ -130,8 +123,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
-    expect={"type": "dict", "required": True},
-    shards={"type": "list", "elements": "dict", "required": True},
+    expect={"type": "dict"},
+    shards={"type": "list", "elements": "dict"},
     program={"type": "path", "default": "/usr/bin/influxd"},
     host={"type": "str", "default": "127.0.0.1:8088"},
     attempts={"type": "int", "default": 3},

@@ -22,39 +22,39 @@ description:
     O(owner) and O(group).
   - On failure, the original directory is put back with its owners, modes and times. If the module is killed, the next run does that
     first.
-  - Does nothing if this backup was already restored, even if the server has changed the metastore since.
+  - Does nothing if this backup was already restored, even if the server has changed the metastore since, or if there is no backup
+    and the metastore is already migrated.
   - Needs root.
 attributes:
   check_mode:
     support: full
-    description: Checks the preconditions and reports whether it would restore, without running influxd.
+    description:
+      - Checks the preconditions and reports whether it would restore, without running influxd.
+      - A missing or outdated backup and a running server are warnings, because the earlier tasks of a playbook have not run.
 options:
   backup:
-    description: Path of the backup, as RV(dbfleet.upgrade.influxdb_metastore_backup#module:path).
+    description:
+      - The O(dbfleet.upgrade.influxdb_metastore_backup#module:dest) of the backup, or its
+        RV(dbfleet.upgrade.influxdb_metastore_backup#module:path).
     type: path
     required: true
   sha256:
-    description: Its SHA-256, as RV(dbfleet.upgrade.influxdb_metastore_backup#module:sha256).
+    description: The SHA-256 of the backup. By default, the recorded one.
     type: str
-    required: true
   raft_sha256:
-    description: The SHA-256 of F(raft.db), as RV(dbfleet.upgrade.influxdb_metastore_backup#module:raft_sha256).
+    description: The SHA-256 of F(raft.db) at the time of the backup. By default, the recorded one.
     type: str
-    required: true
   keep:
     description:
-      - Directory for the copy of the original meta directory, on any file system, created with mode 0700.
+      - Directory for the copy of the original meta directory, on any file system, created with mode 0700. By default, beside the backup.
       - The copy is never replaced, so a restore from another state needs another directory.
     type: path
-    required: true
   owner:
-    description: Name or id of the service's user, who becomes the owner of everything in O(meta_dir).
+    description: Name or id of the service's user, who becomes the owner of everything in O(meta_dir). By default, the owner of O(meta_dir).
     type: str
-    required: true
   group:
-    description: Name or id of the service's group.
+    description: Name or id of the service's group. By default, that of O(meta_dir).
     type: str
-    required: true
   meta_dir:
     description: Directory of the metastore (C(dir) in C([meta])). Its permissions stay as they are.
     type: path
@@ -76,12 +76,7 @@ seealso:
 EXAMPLES = r"""
 - name: Restore the metastore for the new version, which is installed and not started yet
   dbfleet.upgrade.influxdb_metastore_restore:
-    backup: "{{ influxdb_metastore.path }}"
-    sha256: "{{ influxdb_metastore.sha256 }}"
-    raft_sha256: "{{ influxdb_metastore.raft_sha256 }}"
-    keep: /var/lib/dbfleet/backup/influxdb-0.11.1-1.4.3/meta-before
-    owner: influxdb
-    group: influxdb
+    backup: /var/backups/influxdb-metastore
 """
 
 RETURN = r"""
@@ -119,15 +114,15 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore_task import restore
 
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},
-    "sha256": {"type": "str", "required": True},
-    "raft_sha256": {"type": "str", "required": True},
-    "keep": {"type": "path", "required": True},
-    "owner": {"type": "str", "required": True},
-    "group": {"type": "str", "required": True},
+    "sha256": {"type": "str"},
+    "raft_sha256": {"type": "str"},
+    "keep": {"type": "path"},
+    "owner": {"type": "str"},
+    "group": {"type": "str"},
     "meta_dir": {"type": "path", "default": "/var/lib/influxdb/meta"},
     "program": {"type": "path", "default": "/usr/bin/influxd"},
     "timeout": {"type": "int", "default": 300},

@@ -60,6 +60,13 @@ options:
     type: list
     elements: str
     default: []
+  skip_unmigratable:
+    description:
+      - Migrate although the old shards list series that 0.8 leaves behind. Their name has a backslash, double quote or tilde, or a
+        column's name has a tilde.
+      - 0.7 can delete the points of a series with a backslash, but not its name.
+    type: bool
+    default: false
   reconnect_timeout:
     description: Seconds to keep reconnecting after a lost connection.
     type: int
@@ -69,6 +76,7 @@ seealso:
     description: Create the shard spaces first.
   - module: dbfleet.upgrade.influxdb_legacy_info
 notes:
+  - A server that is past 0.8.3 and has no unmigrated shard is left alone. In check mode, one that is still on 0.7 gets a warning.
   - The old shards stay in place. The server opens them, which changes their files but not their data.
   - Querying the status starts a migration, which logs one line for each marked shard that it skips.
   - Rotated logs (O(log_file) with C(.001) and so on) are read too, from a day before the first marker.
@@ -136,6 +144,10 @@ seconds:
   description: Elapsed time.
   returned: success
   type: float
+unrelated_errors:
+  description: Number of other errors in the log during the migration, such as rejected requests of clients. They do not fail it.
+  returned: success
+  type: int
 lines:
   description: The errors in the log.
   returned: with the reasons V(log-errors) and V(unmarked)
@@ -148,6 +160,7 @@ unmarked:
   elements: str
 reason:
   description:
+    - V(data-dir), O(data_dir) is not the server's; V(series-names), see O(skip_unmigratable).
     - V(release), not 0.8.0 to 0.8.3; V(raft-missing), databases are missing, or were when shards were marked; V(log-missing), the log
       does not cover the marked shards; V(pause), invalid O(pause).
     - V(not-started), the request was accepted but the log shows no migration; V(interrupted), the server restarted, or no migration is

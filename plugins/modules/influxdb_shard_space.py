@@ -19,13 +19,14 @@ description:
   - Create the spaces before you migrate the 0.7 data. Each point goes to the first matching space. If none matches, the server creates a
     catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
+  - Warns if a space can never match, if none matches every series, or if the shard durations of a database differ.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
 attributes:
   check_mode:
     support: full
-    description: Runs the checks and reports the changes.
+    description: Runs the checks and reports the changes. On a server that is still on 0.7, predicts a change.
   diff_mode:
     support: full
     description: The space before and after.
@@ -154,7 +155,11 @@ reason:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
+    ARGUMENTS,
+    STILL_0_7,
+    parse_version,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import VALUES, ShardSpace
 
@@ -179,7 +184,10 @@ OPTIONS = dict(
 
 def change(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    space = ShardSpace(connect(params), params["database"], params["name"])
+    client = connect(params)
+    if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == (0, 7):
+        return {"changed": True, "before": [], "spaces": [], "warnings": [STILL_0_7]}
+    space = ShardSpace(client, params["database"], params["name"])
     if params["state"] == "absent":
         return space.absent(params["force"], check_mode)
     return space.present({name: params[name] for name in VALUES if params[name] is not None}, check_mode)

@@ -35,8 +35,9 @@ options:
     description:
       - V(swapped) upgrades the node.
       - V(restored) rolls it back from the backup.
+      - V(prepared) only copies the unchanging files of O(keep), so that a later swap with O(stop_first) need not.
     type: str
-    choices: [swapped, restored]
+    choices: [swapped, restored, prepared]
     default: swapped
   id:
     description:
@@ -520,6 +521,7 @@ disconnected:
 """
 
 import os
+import time
 import uuid
 
 from ansible.module_utils.basic import AnsibleModule
@@ -529,6 +531,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call, detach
 
@@ -594,7 +597,7 @@ READY = {
     "timeout": {"type": "float", "default": 600},
 }
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["swapped", "restored"], "default": "swapped"},
+    "state": {"type": "str", "choices": ["swapped", "restored", "prepared"], "default": "swapped"},
     "id": {"type": "str", "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "service": {"type": "str", "required": True},
@@ -632,6 +635,10 @@ def swap(parameters, check_mode):
     """The action plugin handles timeout and reconnect_timeout."""
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
     store = Store(parameters["state_dir"], parameters["id"])
+    if parameters["state"] == "prepared":
+        if not check_mode:
+            Backup(store.kept).prepare(parameters["keep"], time.time())
+        return {"changed": True, "finished": True}
     node = node_from(parameters, store.log)
     data = data_changes(parameters, store.kept, node.run_command, node.now)
     restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.kept), (node.probe.host, node.probe.port))

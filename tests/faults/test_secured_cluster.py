@@ -125,15 +125,10 @@ def succeeded(run: Run) -> Run:
     return run
 
 
-def package(version: str) -> dict[str, str]:
-    path = packages.find(Cache.of_user(), "influxdb-data", version, "deb")
-    return {"file": str(path.parent / path.name.replace("influxdb-data", "{{ influxdb_enterprise_package }}"))}
-
-
 def test_upgrade_and_rollback(fleet: Callable[..., Any]) -> None:
     cluster = secured(fleet, "1.1.2")
     for version, options in (
-        (NEW, {"fleet_package": package("1.2.0")}),
+        (NEW, {}),
         (OLD, {"playbook": "rollback", "fleet_hosts": "all"}),
     ):
         with cluster.writes():
@@ -151,12 +146,12 @@ def test_a_failed_data_node_is_replaced(fleet: Callable[..., Any]) -> None:
         "meta_nodes": [{"host": cluster.address(node)} for node in METAS],
         "data_nodes": [{"address": f"{node}:8088", "host": cluster.address(node)} for node in DATA],
         **dict.fromkeys(("failed", "replacement"), "data2:8088"),
+        "replacement_host": "data2",
     }
     with cluster.writes(("data1",)):
         cluster.sh(
             "data2", "systemctl kill -s KILL influxdb; systemctl stop influxdb; rm -r /var/lib/influxdb/*; sleep 35"
         )
-        cluster.sh("data2", "systemctl start influxdb")
         succeeded(cluster.run(**example))
         again = succeeded(cluster.run(**example))
     assert "changed: [" not in again.text
@@ -174,6 +169,7 @@ def test_a_join_and_its_rollback(fleet: Callable[..., Any]) -> None:
         fleet_hosts="old1",
         influxdb_to_enterprise_method="join",
         influxdb_to_enterprise_ssl=True,
+        influxdb_to_enterprise_ca_path="/etc/ssl/certs/lab.pem",
     )
     trust(server, "old1")
     add_names(server)

@@ -11,14 +11,11 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import META_DB, RAFT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import shards_on_disk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import load, shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import (
-    META_DB,
-    refuse_stale,
-    restore,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import refuse_stale
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore_task import restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import Conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural

@@ -106,12 +106,23 @@ def _confirm_versions(members, meta_nodes, data_nodes, endpoints):
 
 def find_leader(params, connect):
     # type: (Found, Callable[[Found], Any]) -> Tuple[Any, Found, List[Found]]
-    """Return the leader's client, its status, and the status of every meta node."""
+    """Return the leader's client, its status, and the status of every meta node. A single follower leads to its leader."""
     targets = connection.targets(params, "meta_nodes")
     clients = [connect(target) for target in targets]
     nodes = [connection.query_server(target, client.status) for client, target in zip(clients, targets)]
+    if len(nodes) == 1 and nodes[0]["reached"] and nodes[0]["leader"] not in (None, nodes[0]["raft_address"]):
+        for member in [one for one in clients[0].members() if one["tcp_address"] == nodes[0]["leader"]]:
+            clients.append(connect(meta_target(params, member)))
+            nodes.append(connection.query_server(meta_target(params, member), clients[-1].status))
     leader = _select_leader(nodes)
     return clients[nodes.index(leader)], leader, nodes
+
+
+def meta_target(params, member):
+    # type: (Found, Found) -> Found
+    """Return the connection parameters for a meta node at its cluster address."""
+    host, _colon, port = member["address"].rpartition(":")
+    return dict(params, host=host.strip("[]"), port=int(port))
 
 
 def _select_leader(nodes):

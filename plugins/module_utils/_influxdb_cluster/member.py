@@ -11,7 +11,7 @@ __metaclass__ = type
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader, meta_target
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import require_redundant
@@ -51,7 +51,9 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     if params["kind"] == "data" and member:
         _require_dispensable(leader, direct, member["address"], params)
     elif params["kind"] == "data":
-        _require_empty(direct, params["address"], params["force"])
+        warnings = _require_empty(direct, params["address"], params["force"], check_mode)
+        if warnings:
+            return {"changed": True, "member": None, "warnings": warnings}
     change = _change(leader, member, params, nodes, connect)
     if check_mode:
         return {"changed": True, "member": None}
@@ -127,8 +129,7 @@ def _attempted(change):
 def _query_unlisted(params, connect, members, nodes):
     # type: (Found, Callable[[Found], Any], List[Found], List[Found]) -> List[Found]
     """Return the status of the meta nodes that meta_nodes leaves out, queried at their cluster address."""
-    addresses = [one["address"].rpartition(":") for one in members if one["kind"] == "meta" and not _endpoints(one, nodes)]
-    targets = [dict(params, host=host.strip("[]"), port=int(port)) for host, _colon, port in addresses]
+    targets = [meta_target(params, one) for one in members if one["kind"] == "meta" and not _endpoints(one, nodes)]
     return [connection.query_server(target, connect(target).status) for target in targets]
 
 
@@ -165,14 +166,19 @@ def _require_joined(leader, nodes, address):
         )
 
 
-def _require_empty(nodes, address, force):
-    # type: (Any, str, bool) -> None
-    """Refuse a joining node that has shards: it finds shards by id, and would serve its own as those of the cluster's databases."""
+def _require_empty(nodes, address, force, check_mode):
+    # type: (Any, str, bool, bool) -> List[str]
+    """Refuse a joining node that has shards: it finds shards by id, and would serve its own as those of the cluster's databases.
+
+    Returns a warning if check mode cannot tell.
+    """
     try:
         shards = nodes.statistics(address, "shard")
     except FleetError as error:
         if force:
-            return
+            return []
+        if check_mode and error.facts["reason"] == "unreachable":
+            return ["{0} does not respond. Check mode assumes that an earlier task starts it, without shards".format(address)]
         raise FleetError(
             "Cannot check that {0} has no shards. List its HTTP API in data_nodes, or set force if its data and wal directories "
             "are empty. {1}".format(address, error),
@@ -186,6 +192,7 @@ def _require_empty(nodes, address, force):
             "stop the node, move its meta, data and wal directories aside, and start it again; influxdb_transfer can import them later",
             reason="node-not-empty",
         )
+    return []
 
 
 def _require_running(member, meta_nodes, nodes):

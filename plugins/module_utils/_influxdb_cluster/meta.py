@@ -44,7 +44,7 @@ def spec(**options):
     common = dict(connection.arguments(8091), shared_secret={"type": "str", "no_log": True})
     # meta_nodes replaces it.
     del common["host"]
-    nodes = {"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS}
+    nodes = {"type": "list", "elements": "dict", "default": [{"host": "localhost"}], "options": connection.ADDRESS}
     return {
         "argument_spec": dict(common, meta_nodes=nodes, **options),
         "mutually_exclusive": [["password", "shared_secret"]],

@@ -32,6 +32,8 @@ ARGUMENTS = connection.arguments(8086)
 Response = collections.namedtuple("Response", ["code", "text", "version"])
 """code: HTTP status; text: the body; version: the header X-Influxdb-Version, shortened to the number."""
 
+STILL_0_7 = "The server is still InfluxDB 0.7. Check mode assumes that an earlier task installs 0.8"
+
 HAS_SPACES = (0, 8)
 CHANGES_SPACES = (0, 8, 2)
 END = (0, 9)
@@ -198,6 +200,11 @@ class Client(object):
         # type: () -> Any
         """Return 0.8's shard spaces with the server's field names, in evaluation order."""
         return self._get("/cluster/shard_spaces")
+
+    def is_in_sync(self):
+        # type: () -> bool
+        """Return whether the server has applied every write that it has acknowledged."""
+        return bool(self._transport.send("GET", "/sync").code != 500)
 
     # Changes
 

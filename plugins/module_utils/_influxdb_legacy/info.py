@@ -38,7 +38,7 @@ def read_legacy(client, params):
         "shards": lambda: shards_of(client.shards()),
         "storage": lambda: _storage(params["data_dir"], params["log_file"]),
     }  # type: Dict[str, Callable[[], Any]]
-    found = {part: parts[part]() for part in params["gather"]}
+    found = {part: parts[part]() for part in params["gather"] if part in parts}
     return dict(found, changed=False, version=version, version_tuple=list(parse_version(version)))
 
 

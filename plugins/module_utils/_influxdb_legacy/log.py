@@ -29,6 +29,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LINE = re.compile(r"^\[[^\]]+\] \[(?P<level>[A-Z]+)\] \((?P<source>\S+)\) (?P<text>.*)$")
 MIGRATOR = "migration.(*DataMigrator)"
+DATA_PATH = re.compile(r"migration\.|cluster\.\(\*WriteBuffer\)|datastore\.\(\*ShardDatastore\)|\bwal\.|\)\.(AddShards|CreateShards):")
+"""The sources that read old shards, or create and write new ones. The migrator logs its own rejected writes."""
 FAILED = ("EROR", "CRIT")
 STARTED = "Starting Influx Server"
 BEGUN = "Starting Migration"
@@ -42,12 +44,13 @@ DAY = 86400
 
 
 class Attempt(object):
-    """The latest migration of one shard. If databases is empty, nothing was migrated."""
+    """The latest migration of one shard. If databases is empty, nothing was migrated. unrelated counts the errors of clients."""
 
     def __init__(self):
         # type: () -> None
         self.databases = set()  # type: Set[str]
         self.errors = []  # type: List[str]
+        self.unrelated = 0
         self.given_up = False
 
 
@@ -76,7 +79,7 @@ class MigrationLog(object):
         self.attempts = {}  # type: Dict[str, Attempt]
         self._position = 0
         self._current = None  # type: Optional[Attempt]
-        self._held = []  # type: List[str]
+        self._held = []  # type: List[Tuple[bool, str]]
 
     def update(self):
         # type: () -> None
@@ -131,13 +134,14 @@ class MigrationLog(object):
 
     def _follow(self, run, found, line):
         # type: (Run, Any, str) -> None
-        """Errors of other components count once a later line shows that the migration was still running."""
+        """Errors of the data path count once a later line shows that the migration was still running."""
         if MIGRATOR not in found.group("source"):
             if found.group("level") in FAILED:
-                self._held.append(line)
+                self._held.append((bool(DATA_PATH.search(found.group("source"))), line))
             return
         if self._current:
-            self._current.errors += self._held
+            self._current.errors += [held for counts, held in self._held if counts]
+            self._current.unrelated += sum(not counts for counts, _line in self._held)
         self._held = []
         if found.group("level") in FAILED:
             self._fail(run, found.group("text"), line)

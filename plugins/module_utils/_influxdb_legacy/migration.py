@@ -19,7 +19,12 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
+    ARGUMENTS,
+    STILL_0_7,
+    parse_version,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import read_indexes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
@@ -36,12 +41,15 @@ OPTIONS = dict(
     limit={"type": "float", "default": 3600},
     interval={"type": "float", "default": 1.0},
     databases={"type": "list", "elements": "str", "default": []},
+    skip_unmigratable={"type": "bool", "default": False},
     reconnect_timeout={"type": "int", "default": 300},
 )
 
 VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
+SYNC_LIMIT, SYNC_PAUSE = 120.0, 0.1
+UNPARSED_NAME = "Problem migrating series "
 SHOWN = 5
 
 MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
@@ -95,6 +103,7 @@ class Migration(object):
         self._pause = go_duration(params["pause"])
         self._may_start = params["start"]
         self._databases = params["databases"]
+        self._skips_names = params.get("skip_unmigratable")
         self._interval = params["interval"]
         self._storage = Storage(params["data_dir"])
         self._data_dir = params["data_dir"]
@@ -119,18 +128,27 @@ class Migration(object):
 
     def _ensure(self, limit, check_mode):
         # type: (float, bool) -> Dict[str, Any]
-        self._refuse_version()
+        version = self._client.version()
+        self._refuse_directory()
+        if check_mode and parse_version(version)[:2] == (0, 7):
+            return dict(self._result(True), warnings=[STILL_0_7])
+        if parse_version(version) > parse_version(VERSIONS[-1]) and not self._unmarked():
+            return self._result(False)
+        self._refuse_version(version)
         self._refuse_raft()
         self._log.update()
         due = bool(self._unmarked())
+        if self._marks:
+            self._refuse_log()
         if self._may_start or not due:
             self._verify()
-        if due:
-            self._refuse_log()
+        if due and self._may_start and not self._skips_names:
+            self._refuse_names()
         if due and not check_mode:
             self.start()
             self.wait(limit)
             self._verify()
+            self._await_writes()
         return self._result(due)
 
     def start(self):
@@ -183,6 +201,13 @@ class Migration(object):
         self._refuse_lost()
         return False
 
+    def _await_writes(self):
+        # type: () -> None
+        """Migrated points are queued like any write. Busy clients can keep the queue from ever being empty."""
+        deadline = self._clock() + SYNC_LIMIT
+        while not self._client.is_in_sync() and self._clock() < deadline:
+            self._sleep(SYNC_PAUSE)
+
     def _is_idle(self):
         # type: () -> bool
         idle = self._client.migrate(self._pause)  # type: bool
@@ -208,13 +233,19 @@ class Migration(object):
             "started": self._started,
             "progress": self.progress(),
             "seconds": round(self._clock() - self._began, 3),
+            "unrelated_errors": sum(attempt.unrelated for attempt in self._log.attempts.values()),
         }
 
     # Refusals
 
-    def _refuse_version(self):
+    def _refuse_directory(self):
         # type: () -> None
-        version = self._client.version()
+        if not (self._storage.has_shard_directory() or self._storage.has_raft()):
+            found = "There are no shards in {0}/db".format(self._data_dir)
+            raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
+
+    def _refuse_version(self, version):
+        # type: (str) -> None
         if version not in VERSIONS:
             raise FleetError(
                 "The server is InfluxDB {0}, which does not migrate".format(version),
@@ -227,25 +258,35 @@ class Migration(object):
     def _refuse_raft(self):
         # type: () -> None
         """A server without a raft directory creates an empty one, and then has no databases."""
-        found = ""
-        if not self._storage.has_raft():
-            found = "{0}/raft is empty".format(self._data_dir)
-        else:
-            known = self._client.databases()
-            missing = sorted(set(self._databases) - set(known))
-            if self._marks and not known:
-                found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
-            elif missing:
-                found = "The server is missing {0}".format(name_list(missing, SHOWN))
-        if found:
-            raise _failure("raft-missing", found, "all databases of 0.7, because shards are marked even if some are skipped")
+        known = self._client.databases()
+        missing = sorted(set(self._databases) - set(known))
+        expected = "all databases of 0.7, because shards are marked even if some are skipped"
+        if self._marks and not known:
+            found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
+            raise _failure("raft-missing", found, expected)
+        if missing:
+            found = "The server is missing {0}; it has {1}".format(name_list(missing, SHOWN), name_list(known, SHOWN))
+            raise FleetError(found, expected, "correct databases, or check that [raft] dir is the one of 0.7", reason="raft-missing")
+
+    def _refuse_names(self):
+        # type: () -> None
+        """The server skips most of these series without an error."""
+        names = read_indexes(self._storage.old_shards(), [to_text(name) for name in self._client.databases()])[1]
+        if names:
+            raise FleetError(
+                "0.8 does not migrate these series: " + name_list([u"{1} (database {0})".format(*name) for name in names]),
+                "no backslash, double quote or tilde in a series name, and no tilde in a column name",
+                "copy their points to other names with 0.7; set skip_unmigratable to migrate without them",
+                reason="series-names",
+            )
 
     def _refuse_log(self):
         # type: () -> None
         """Require a log before the start, because the verification needs it."""
         if not self._log.is_usable:
             found = "{0} has no line of level INFO" if self._log.exists else "There is no log {0}"
-            raise _failure("log-missing", found.format(self._log.path), "the server's log, the only record of migration errors")
+            remedy = "set log_file to the [logging] file of the server, whose level must be info"
+            raise FleetError(found.format(self._log.path), "the only record of migration errors", remedy, reason="log-missing")
 
     def _refuse_lost(self):
         # type: () -> None
@@ -296,7 +337,7 @@ class Migration(object):
                 "The server marked {0} without migrating anything, because it had no databases".format(name_list(empty, SHOWN)),
                 "a line Done migrating for each database",
             )
-        failed = [name for name in marked if self._log.attempts[name].errors]
+        failed = [name for name in marked if self._errors([name])]
         if failed:
             lines = self._errors(failed)
             raise _failure(
@@ -308,7 +349,8 @@ class Migration(object):
 
     def _errors(self, names):
         # type: (List[str]) -> List[str]
-        return [line for name in names if name in self._log.attempts for line in self._log.attempts[name].errors]
+        lines = [line for name in names if name in self._log.attempts for line in self._log.attempts[name].errors]
+        return [line for line in lines if not (self._skips_names and UNPARSED_NAME in line)]
 
 
 def _failure(reason, found, expected, **facts):

@@ -155,7 +155,16 @@ class ShardSpace(object):
                 send = self._client.change_space if database in before else self._client.create_space
                 send(database, to_server(after[database]))
             after = self._seen(after)
-        return self._result(before, after)
+        return dict(self._result(before, after), warnings=self._warnings(after, check_mode) if differing else [])
+
+    def _warnings(self, after, check_mode):
+        # type: (Dict[str, Dict[str, Any]], bool) -> List[str]
+        """Judge the space among the others. In check mode, the server shows neither it nor a catch-all of an earlier task."""
+        shown = [after.get(one["database"], one) if one["name"] == self._name else one for one in ordered(self._client.spaces())]
+        spaces = [space for space in after.values() if space not in shown] + shown
+        found = findings(spaces, [to_native(database) for database in self._databases], None)
+        serious = [one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")]
+        return sorted({"Shard spaces: " + one["text"] for one in serious})
 
     def absent(self, force, check_mode):
         # type: (bool, bool) -> Dict[str, Any]

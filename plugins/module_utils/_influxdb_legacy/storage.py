@@ -55,6 +55,10 @@ class Storage(object):
         """Return whether the raft directory has any content."""
         return bool(list_dir(os.path.join(self._data, "raft")))
 
+    def has_shard_directory(self):
+        # type: () -> bool
+        return any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW))
+
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]
         """Return the 0.7 shards, sorted by id. marked: the shard has a valid MIGRATED file."""

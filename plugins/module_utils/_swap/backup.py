@@ -220,9 +220,31 @@ class Backup(object):
         # type: () -> bool
         return os.path.isdir(self._path("keep"))
 
+    @property
+    def _ahead(self):
+        # type: () -> str
+        """Beside the backup, which the swap may still retire."""
+        return os.path.join(os.path.dirname(self.directory), "ahead")
+
+    def prepare(self, keep, now):
+        # type: (List[str], float) -> None
+        """Copy the settled files for a later swap, before which the caller turns clients away."""
+        paths, settled = [os.path.realpath(path) for path in keep], now - SETTLED
+        tools.remove_entry(self._ahead)
+        make_dir(self._ahead)
+        for number, path in enumerate(paths):
+            tools.copy_settled(path, os.path.join(self._ahead, str(number)), settled)
+        write_json(self._ahead + ".json", {"keep": paths, "settled": settled})
+
     def copy_ahead(self, now):
         # type: (float) -> None
         """Copy the settled files while the service runs; take_kept copies the rest."""
+        prepared = read_json(self._ahead + ".json")
+        if os.path.isdir(self._ahead) and prepared.get("keep") == [entry["path"] for entry in self._noted()]:
+            tools.remove_entry(self._path("keep.partial"))
+            os.rename(self._ahead, self._path("keep.partial"))
+            self._settled = prepared["settled"]
+            return
         settled = now - SETTLED
         for path, copy in self._to_copy():
             tools.copy_settled(path, copy, settled)

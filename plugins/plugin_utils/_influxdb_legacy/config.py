@@ -90,6 +90,7 @@ def settings(text: str, path: str) -> dict[str, Any]:
     ports: raft, protobuf and admin. A port is None where none is set.
     storage_dir, raft_dir, wal_dir, log_file: as written, "" where not set; relative paths start at the server's working directory.
     data_dir: the common parent of db and raft, None for any other layout.
+    max_open_shards: 0 for no limit.
     log_level: debug, info, warn or error; any other word is debug for the server.
     seed_servers: HOST:PORT of raft; hostname: "" for the machine's host name.
     listeners: the input plugins that are enabled, of graphite, udp and udp_servers.
@@ -107,6 +108,9 @@ def settings(text: str, path: str) -> dict[str, Any]:
         "storage_dir": storage_dir,
         "raft_dir": raft_dir,
         "data_dir": _data_dir(storage_dir, raft_dir),
+        "max_open_shards": max(
+            0, file.table("storage").number("max-open-shards") or file.table("leveldb").number("max-open-shards")
+        ),
         "wal_dir": file.table("wal").text("dir"),
         "log_file": file.table("logging").text("file"),
         "log_level": level if level in ("info", "warn", "error") else "debug",

@@ -48,6 +48,7 @@ class LegacyNode(Node):
     inputs: list[dict[str, Any]]  # see config.inputs()
     hosts: list[str]  # the cluster members in this run
     installed: str  # the package's version; during an unfinished upgrade, version is the source version
+    may_have_served: bool  # the source version is installed, and no swap has stopped it
     server: Any  # version, metadata, shards and storage from influxdb_legacy_info; None if the query failed
     api: Facts  # the reason and message of that failure
 
@@ -68,6 +69,8 @@ def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequ
         "hosts": list(hosts),
         "installed": installed,
         "version": resume["source"] if resume else installed,
+        "may_have_served": not resume
+        or (same(installed, resume["source"]) and (info["service"]["active"] or not unfinished(info, SWAP_ID))),
         "server": None,
         "api": {"reason": None, "message": None},
     }

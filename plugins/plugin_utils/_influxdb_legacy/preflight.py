@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import go_duration
@@ -21,6 +22,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.n
     LegacyNode,
     is_08,
     kept_paths,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.obstacles import (
+    check_data,
+    check_open_files,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.spaces import check_spaces
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.verification import is_proved
@@ -39,7 +44,8 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     """Return the findings before an upgrade.
 
     requested: name (of the host), given (shard spaces), pause, forks, room (result of df -Pk), now (Unix time), proofs (paths of
-    verification records), way_back (the rollback package). ansible-core 2.16 passes numbers as strings.
+    verification records), way_back (the rollback package), data and limits (see obstacles.py). ansible-core 2.16 passes numbers
+    as strings.
     """
     found = [*_check_service(node), *check_config(node)]
     resume = node["resume"]
@@ -64,9 +70,13 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
         *_check_disk_space(node, requested["room"]),
         *_check_mounts(node, requested["room"]),
         *_check_pause(requested["pause"]),
-        *_check_future_points(node, int(requested["now"])),
+        *_check_spaces(node, requested),
     ]
-    return [*found, *_check_spaces(node, requested)]
+    if "data" in requested and node["settings"]["data_dir"]:
+        found += check_data(requested["data"])
+        with suppress(FleetError, TypeError):  # malformed spaces have their own findings
+            found += check_open_files(node, requested["data"], requested["given"], requested["limits"])
+    return found
 
 
 API_FAILURES: Mapping[str, tuple[str, str]] = {
@@ -234,19 +244,6 @@ def _check_spaces(node: LegacyNode, requested: Facts) -> list[Finding]:
         min(starts, default=None),
         int(requested["now"]),
     )
-
-
-def _check_future_points(node: LegacyNode, now: int) -> Iterator[Finding]:
-    """The migration's query ends at the present time. A shard that starts within the hour may just be precreated."""
-    future = [shard["id"] for shard in node["server"]["shards"] if shard["start"] > now + 3600]
-    if future:
-        yield finding(
-            "future-points",
-            "warning",
-            f"The server has {plural(len(future), 'shard')} for future times ({some(future)}). "
-            "0.8 does not migrate points with future times, and the verification fails if any are lost",
-            "export and delete these points before the upgrade, and write them again afterwards",
-        )
 
 
 def _check_migration(node: LegacyNode, proofs: Sequence[str]) -> Iterator[Finding]:

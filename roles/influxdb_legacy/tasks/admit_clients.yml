@@ -29,20 +29,10 @@
   ansible.builtin.set_fact:
     fleet_standing: "{{ influxdb_legacy_standing }}"
 
-- name: Read the owner and mode of the configuration
-  ansible.builtin.stat:
-    path: "{{ influxdb_legacy_config_path }}"
-    follow: true
-  register: __influxdb_legacy_file
-
 - name: Restore the original configuration
-  ansible.builtin.copy:
-    src: "{{ influxdb_legacy_own_config }}"
-    dest: "{{ influxdb_legacy_config_path }}"
-    remote_src: true
-    owner: "{{ __influxdb_legacy_file.stat.uid }}"
-    group: "{{ __influxdb_legacy_file.stat.gid }}"
-    mode: "{{ __influxdb_legacy_file.stat.mode }}"
+  ansible.builtin.include_tasks: place_config.yml
+  vars:
+    influxdb_legacy_source: "{{ influxdb_legacy_own_config }}"
   when: influxdb_legacy_closed | bool
 
 - name: Query the server on its client port

@@ -9,6 +9,7 @@
     data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
     log_file: "{{ influxdb_legacy_node.settings.log_file }}"
     pause: "{{ influxdb_legacy_pause }}"
+    skip_unmigratable: true  # preflight refuses those that have points
     limit: "{{ influxdb_legacy_migration_timeout }}"
     databases: "{{ (__influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note')).metadata.databases }}"
   register: __influxdb_legacy_migration

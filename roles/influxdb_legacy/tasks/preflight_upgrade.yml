@@ -27,6 +27,24 @@
     - influxdb_legacy_node.resume is none
     - influxdb_legacy_node.version != fleet_target_version
 
+- name: Look for what would fail the migration
+  when: influxdb_legacy_node.server is not none and influxdb_legacy_node.resume is none and influxdb_legacy_node.version is match('0[.]7')
+  block:
+    - name: Inspect the series of 0.7
+      dbfleet.upgrade.influxdb_legacy_info:
+        gather: [migration]
+        data_dir: "{{ influxdb_legacy_node.settings.data_dir or omit }}"
+      register: __influxdb_legacy_data
+      failed_when: false
+      module_defaults:
+        group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
+
+    - name: Read the server's limit of open files
+      ansible.builtin.slurp:
+        src: /proc/{{ influxdb_legacy_node.processes | map(attribute='pid') | first | default(0) }}/limits
+      register: __influxdb_legacy_limits
+      failed_when: false
+
 - name: Record the findings
   ansible.builtin.set_fact:
     fleet_findings: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('preflight', fleet_target_version, __influxdb_legacy_requested) }}"
@@ -37,6 +55,8 @@
       pause: "{{ influxdb_legacy_pause }}"
       forks: "{{ ansible_forks | int }}"
       room: "{{ __influxdb_legacy_df }}"
+      data: "{{ __influxdb_legacy_data }}"
+      limits: "{{ __influxdb_legacy_limits.content | default('') | b64decode }}"
       now: "{{ now().timestamp() | int }}"
       proofs: "{{ __influxdb_legacy_records.results | dbfleet.upgrade.influxdb_legacy('valid_proofs', fleet_accept) }}"
       way_back: "{{ fleet_packages.old if fleet_rollback_package else __influxdb_legacy_back }}"

@@ -34,6 +34,12 @@
   ansible.builtin.include_tasks: restore.yml
   when: __influxdb_legacy_begun.stat.exists
 
+- name: Restore the original configuration of a node that was only restarted
+  ansible.builtin.include_tasks: place_config.yml
+  vars:
+    influxdb_legacy_source: "{{ influxdb_legacy_own_config }}"
+  when: not __influxdb_legacy_begun.stat.exists and influxdb_legacy_closed | bool
+
 - name: Start a node that was only stopped
   ansible.builtin.include_tasks: restart.yml
   when: not __influxdb_legacy_begun.stat.exists

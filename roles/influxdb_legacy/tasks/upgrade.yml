@@ -18,6 +18,12 @@
     influxdb_legacy_stopped: "{{ 0 if influxdb_legacy_node.resume else now().timestamp() }}"
     fleet_swap: {outcome: begun, downtime: null, steps: [], notes: [], error: ""}
 
+- name: Turn clients away and apply the writes that 0.7 has acknowledged
+  ansible.builtin.include_tasks: apply_wal.yml
+  when:
+    - influxdb_legacy_migrates | bool
+    - influxdb_legacy_members | map('extract', hostvars, ['influxdb_legacy_node', 'may_have_served']) | reject | length == 0
+
 - name: Swap the package
   ansible.builtin.include_tasks: swap.yml
   when: influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('swap_due', fleet_plan_node)

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from examples import run_examples
+from examples import EXAMPLES, run_examples, run_playbooks
 
 
 def test_the_node_enters_and_leaves_maintenance_mode(nodes, tmp_path):
@@ -15,5 +15,9 @@ def test_the_node_enters_and_leaves_maintenance_mode(nodes, tmp_path):
     node.put("/orders/first", {"total": 7})
     members = [{"host": "127.0.0.1", "port": member.port} for member in nodes]
     login = {"admin_user": node.user, "admin_password": node.password}
+    assert (
+        run_playbooks(tmp_path, EXAMPLES / "maintenance.yml", "--check", members=members, node_name=node.name, **login)
+        == 1
+    )
     assert run_examples(tmp_path, "maintenance", members=members, node_name=node.name, **login) == 2
     assert node.get("/_up")["status"] == "ok"

@@ -30,7 +30,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     counts,
+    load,
     parse,
+    shards_of,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
     MARKER,
@@ -43,8 +45,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-RAFT = "raft.db"
+RAFT, META_DB = "raft.db", "meta.db"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
+LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
 
@@ -53,10 +56,21 @@ def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
     work = Backup(params, run_command, clock)
+    if is_migrated(os_path(params["meta_dir"]), work.directories):
+        return dict(work.recorded(), changed=False, migrated=True)
     kept = work.kept()
     if kept or check_mode:
-        return dict(kept or EMPTY_RESULT, changed=not kept)
-    return dict(work.take(), changed=True)
+        return dict(kept or EMPTY_RESULT, changed=not kept, migrated=False)
+    return dict(work.take(), changed=True, migrated=False)
+
+
+def is_migrated(meta, directories=()):
+    # type: (str, Any) -> bool
+    """Return whether meta.db has replaced raft.db. A server that starts without either creates one that knows none of its data."""
+    if os.path.exists(os.path.join(meta, RAFT)) or not os.path.isfile(os.path.join(meta, META_DB)):
+        return False
+    on_disk = shards_on_disk(directories)
+    return not on_disk or bool(on_disk & shards_of(load(os.path.join(meta, META_DB)), deleted=True))
 
 
 EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
@@ -74,6 +88,13 @@ class Backup(object):
         self.dest = os_path(params["dest"])
         self.raft = os.path.join(os_path(params["meta_dir"]), RAFT)
         self.directories = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
+
+    def recorded(self):
+        # type: () -> Dict[str, Any]
+        """Describe the existing backup, if any, without comparing it with the server."""
+        note = read_json(os.path.join(self.dest, MARKER))
+        path = os.path.join(self.dest, note["attempt"], note["file"]) if note else ""
+        return self._result(note, parse(content_of(path), path_text(path))) if note else EMPTY_RESULT
 
     def kept(self):
         # type: () -> Optional[Dict[str, Any]]
@@ -161,8 +182,8 @@ class Backup(object):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
         """Parse the backup and check it against the server's metadata and the shards on disk."""
         metastore = parse(content, path_text(path))
-        expected = expected_shards(self.params["shards"], self.clock())
-        wrong = differences(self.params["expect"], metastore)
+        expected = expected_shards(self.params["shards"] or [], self.clock())
+        wrong = [] if self.params["expect"] is None else differences(self.params["expect"], metastore)
         wrong += unknown_to_backup(expected, metastore) + unknown_on_disk(on_disk, metastore)
         if wrong:
             raise FleetError(
@@ -203,6 +224,6 @@ def no_raft(raft, directories):
             path_text(raft), reported or "none"
         ),
         "the metastore of the running server",
-        "correct meta_dir, or restore the directory from a backup. No other file holds the users, durations and queries",
+        "correct meta_dir" + (LOST if os.path.exists(os.path.join(os.path.dirname(raft), META_DB)) else ""),
         on_disk=dict(named),
     )

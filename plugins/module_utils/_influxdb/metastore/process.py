@@ -38,6 +38,7 @@ def refuse_running(meta, raft, proc="/proc"):
         "influxd is running on {0}: {1}".format(path_text(meta), "process " + named if named else "its raft.db is locked"),
         "a stopped server",
         "stop the service, and make sure that nothing restarts it",
+        reason="running",
     )
 
 

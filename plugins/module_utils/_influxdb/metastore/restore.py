@@ -23,7 +23,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import RAFT, single_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import (
+    META_DB,
+    RAFT,
+    single_backup,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     counts,
@@ -39,23 +43,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-META_DB = "meta.db"
 NODE_JSON = "node.json"
 RESTORED_PARTS = ("cluster_id", "databases", "users", "max_shard_id", "max_shard_group_id")
 """The parts that must be equal in meta.db and its backup."""
-
-
-def restore(params, run_command, clock, check_mode=False, proc="/proc"):
-    # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> Dict[str, Any]
-    """Return the result of influxdb_metastore_restore. On a FleetError, the meta directory is unchanged."""
-    started = clock()
-    work = Restore(params, run_command, clock)
-    if work.is_restored():
-        return work.result(False, started)
-    work.refuse(proc)
-    if not check_mode:
-        work.perform()
-    return work.result(True, started)
 
 
 def restore_original(meta_dir, keep):
@@ -196,7 +186,9 @@ class Restore(object):
         """Check that meta.db equals the backup and that raft.db is gone. Return the metastore's index."""
         if os.path.exists(self.raft):
             raise FleetError(
-                "{0} still exists".format(path_text(self.raft)), "that the restore removes it, as that of 0.12 and later does"
+                "{0} still exists".format(path_text(self.raft)),
+                "that the restore removes it, as that of 0.12 and later does",
+                "install the new version first; the meta directory is unchanged",
             )
         found = load(self.meta_db)
         wrong = [part for part in RESTORED_PARTS if found[part] != self.metastore[part]]
@@ -281,7 +273,7 @@ def refuse_stale(raft, digest):
         raise FleetError(
             "There is no {0}".format(path_text(raft)),
             "the metastore of 0.10 or 0.11, which the backup was taken from",
-            "correct meta_dir, or restore the directory from a backup",
+            "correct meta_dir",
         )
     found = digest_of(raft)
     if found != digest:

@@ -212,3 +212,22 @@ def test_invalid_options_are_reported(running, database, data_age, reason):
     with pytest.raises(FleetError) as caught:
         read_spaces(connect(running.params()), database, data_age)
     assert caught.value.facts["reason"] == reason
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(
+    ("values", "words"),
+    [
+        ({"regex": "/^[A-Z].*/"}, None),
+        ({"regex": "/^[A-Z].*/", "shard_duration": "30d"}, "misses whole shards"),
+        ({"regex": "/.*/"}, "no series ever goes to short_term"),
+    ],
+)
+def test_a_space_that_harms_the_others_is_warned_of(running, check_mode, values, words):
+    assert [words in text for text in change(running, check_mode, **values)["warnings"]] == ([True] if words else [])
+
+
+def test_check_mode_predicts_a_change_before_0_8_is_installed(running):
+    running.node.release = "0.7.3"
+    assert change(running, True, regex="/.*/")["changed"]
+    assert failure(running, regex="/.*/").facts["reason"] == "release"

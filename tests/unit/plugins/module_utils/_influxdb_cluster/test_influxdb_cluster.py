@@ -168,6 +168,9 @@ def test_a_cluster_without_a_quorum_is_not_an_empty_one(cluster):
 
 
 def test_a_follower_is_not_taken_for_the_leader(cluster):
+    cluster.answers[FOLLOWER]["/show-cluster"] = RECORDED["members"]
+    assert [node["host"] for node in cluster.read([FOLLOWER])["meta_nodes"]] == [FOLLOWER, LEADER]
+    del cluster.answers[LEADER]
     with pytest.raises(FleetError, match="8089, is not among those that respond") as caught:
         cluster.read([FOLLOWER])
     assert caught.value.facts["reason"] == "no-leader"

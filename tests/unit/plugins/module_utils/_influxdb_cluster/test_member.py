@@ -92,6 +92,7 @@ def test_a_node_that_cannot_be_inspected_is_added_only_by_force():
     with pytest.raises(FleetError, match="Cannot check that data1:8088 has no shards"):
         change(Leader([META]), nodes=Nodes(down=["data1:8088"]))
     assert change(Leader([META]), nodes=Nodes(down=["data1:8088"]), force=True)[0]["changed"]
+    assert "an earlier task starts it" in change(Leader([META]), True, Nodes(down=["data1:8088"]))[0]["warnings"][0]
 
 
 def test_host_names_are_case_insensitive():

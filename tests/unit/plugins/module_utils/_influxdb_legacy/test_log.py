@@ -210,3 +210,22 @@ def test_without_log_and_directories_nothing_is_reported(tmp_path):
     log = RotatingLog(str(tmp_path / "none" / "log.txt"), str(tmp_path / "none"))
     log.update()
     assert (log.exists, log.is_usable, log.run) == (False, False, None)
+
+
+@pytest.mark.parametrize(
+    ("source", "counts"),
+    [
+        ("api/http.(*HttpServer).createDatabase.func1:451", False),
+        ("datastore.(*Shard).executeQueryForSeries:154", False),
+        ("coordinator.(*CoordinatorImpl).readFromResponseChannels:349", False),
+        ("datastore.(*ShardDatastore).GetOrCreateShard:169", True),
+        ("cluster.(*ClusterConfiguration).AddShards:1029", True),
+        ("migration.(*LevelDbShard).executeQueryForSeries:239", True),
+    ],
+)
+def test_only_errors_of_the_data_path_count(tmp_path, source, counts):
+    lines = recorded("log-migration.txt")
+    error = "[2026/11/21 01:16:14 UTC] [EROR] (github.com/influxdb/influxdb/{0}) failed".format(source)
+    at = next(number for number, line in enumerate(lines) if "Migrating database" in line)
+    attempt = read(tmp_path, lines[:at] + [error] + lines[at:]).attempts[RECORDED[-1]]
+    assert (attempt.errors, attempt.unrelated) == (([error], 0) if counts else ([], 1))

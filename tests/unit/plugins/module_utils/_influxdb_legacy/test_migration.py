@@ -8,11 +8,13 @@ __metaclass__ = type
 
 import json
 import os
+import tarfile
 import time
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import (
     Migration,
@@ -190,14 +192,24 @@ def test_check_mode_predicts_and_starts_nothing(setting):
 @pytest.mark.parametrize("version", ["0.7.3", "0.8.4", "0.8.8", "0.8.0rc5", "1.4.3"])
 def test_other_versions_do_not_migrate(setting, version):
     setting.node.release = version
-    error = setting.failure(check_mode=True)
+    error = setting.failure()
     assert (error.facts["reason"], error.facts["version"]) == ("release", version) and "0.8.3" in str(error)
 
 
-def test_an_empty_raft_directory_is_reported_before_the_start(setting, tmp_path):
-    (tmp_path / "raft" / "log").unlink()
-    error = setting.failure()
-    assert error.facts["reason"] == "raft-missing" and "/raft" in str(error)
+def test_a_whole_playbook_passes_check_mode_before_and_is_unchanged_after(setting):
+    setting.node.release = "0.7.3"
+    assert setting.ensure(check_mode=True)["changed"]
+    for shard in ("00001", "00002", "00003"):
+        prove(setting, shard)
+    setting.node.release = "0.8.8"
+    assert (setting.ensure()["changed"], setting.node.changes()) == (False, [])
+
+
+@pytest.mark.parametrize("option", ["data_dir", "log_file", "databases"])
+def test_a_typing_error_gets_no_destructive_advice(setting, tmp_path, option):
+    prove(setting, "00003")
+    remedy = str(setting.failure(**{option: ["tset"] if option == "databases" else str(tmp_path / "db" / "x")})).partition("What to do")[2]
+    assert option in remedy and "MIGRATED" not in remedy and "restore" not in remedy
     assert setting.node.changes() == []
 
 
@@ -421,3 +433,22 @@ def test_the_module_hides_the_password(setting):
     assert result["changed"] is False and PASSWORD not in json.dumps(result)
     assert influxdb_migrate_data.OPTIONS["password"]["no_log"] is True
     assert influxdb_migrate_data.OPTIONS["data_dir"]["default"] == "/opt/influxdb/shared/data"
+
+
+def test_series_that_would_be_left_behind_are_refused_or_skipped(setting, tmp_path):
+    with tarfile.open(os.path.join(real.FIXTURES, "shard-0.7.3.tar.gz")) as archive:
+        archive.extractall(str(tmp_path / "db" / "shard_db"))
+    setting.node.databases = ["metrics"]
+    assert "a~b (database metrics)" in str(setting.failure()) and setting.node.changes() == []
+    problem = real.WRITE_FAILED.replace("Writing Series data: disk is full", 'Problem migrating series say "hi"')
+    setting.folders.log([real.BEGUN, real.migrating("00003"), real.database("test"), problem, real.done("test")])
+    setting.folders.mark("00003")
+    setting.folders.migrate("00002", "00001")
+    assert not setting.ensure(skip_unmigratable=True)["changed"]
+
+
+def test_the_migration_ends_when_its_points_are_written(setting, monkeypatch):
+    answers = [False, False, True]
+    monkeypatch.setattr(Client, "is_in_sync", lambda _self: answers.pop(0))
+    setting.steps = [lambda: setting.folders.migrate("00003", "00002", "00001")] + [lambda: None] * 2
+    assert (setting.ensure()["changed"], answers) == (True, [])

@@ -555,6 +555,19 @@ class TestSwapped(object):
         assert host.get("state/backup/influxdb-1.3.9-1.4.3/swap/keep/0/00001.ldb") == "a table"
         assert host.calls.index("after copy_settled") < host.calls.index("stop") < host.calls.index("before mirror_entry")
 
+    def test_a_prepared_copy_is_taken_over_and_brought_up_to_date(self, host):
+        for name in ("kept", "compacted"):
+            host.put("meta/" + name, "a table")
+            os.utime(host.path("meta/" + name), (1000, 1000))
+        backup = host.path("state/backup/influxdb-1.3.9-1.4.3")
+        copies.Backup(backup + "/swap").prepare([host.path("meta")], 2000)
+        inode = os.stat(backup + "/ahead/0/kept").st_ino
+        os.rename(host.path("meta/compacted"), host.path("meta/new"))
+        del host.calls[:]
+        swap(host, stop_first=True)
+        assert "after copy_settled" not in host.calls and os.stat(backup + "/swap/keep/0/kept").st_ino == inode
+        assert {"new", "compacted"} & set(os.listdir(backup + "/swap/keep/0")) == {"new"}
+
     def test_package_scripts_cannot_start_the_service_early(self, host):
         host.start_on_install = True
         result = swap(host, stop_first=True)

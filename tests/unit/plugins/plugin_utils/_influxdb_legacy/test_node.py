@@ -911,7 +911,46 @@ def test_the_role_reaches_every_function() -> None:
     assert public - {"LegacyNode", "is_08", "is_migration"} <= set(FUNCTIONS["_influxdb_legacy.node"])
 
 
-@pytest.mark.parametrize(("ahead", "expected"), [(900, []), (86400, [("future-points", "warning")])])
-def test_future_points_are_not_migrated(ahead: int, expected: list[tuple[str, str]]) -> None:
-    shards = [*SHARDS, {**SHARDS[0], "start": 1416441600 + ahead}]
-    assert ids(preflight(known({**ANSWER, "shards": shards}))) == expected
+NO_OBSTACLE: dict[str, Any] = {"contents": {}, "unmigratable": [], "future": []}
+
+
+@pytest.mark.parametrize(
+    ("migration", "expected", "words"),
+    [
+        (
+            {"future": [{"database": "a", "series": "plan", "points": 5}]},
+            ("future-points", "blocker"),
+            "5 points in plan (database a)",
+        ),
+        ({"unmigratable": [{"database": "a", "series": "x~y"}]}, ("series-names", "error"), "x~y (database a)"),
+        (None, ("migration-unchecked", "blocker"), "is damaged"),
+    ],
+)
+def test_what_is_certain_to_fail_the_migration_is_refused(
+    migration: Any, expected: tuple[str, str], words: str
+) -> None:
+    found = preflight(
+        known(), data={"migration": NO_OBSTACLE | migration} if migration else {"msg": "It is damaged"}, limits=""
+    )
+    assert ids(found) == [expected] and words in found[0]["message"]
+
+
+@pytest.mark.parametrize(
+    ("databases", "limit", "most", "is_refused"),
+    [(20, 1024, 0, True), (20, 4096, 0, False), (20, 1024, 100, False), (12, 1024, 0, False)],
+)
+def test_the_new_shards_must_fit_the_limit_of_open_files(
+    databases: int, limit: int, most: int, is_refused: bool
+) -> None:
+    names, week = [f"db{number}" for number in range(databases)], 7 * 86400
+    shards = [
+        {**SHARDS[0], "id": number, "start": (2300 + number) * week, "end": (2301 + number) * week}
+        for number in range(53)
+    ]
+    contents = {f"{shard['id']:05}": [[name, "short_term"] for name in names] for shard in shards}
+    node = known({**ANSWER, "shards": shards, "metadata": {**ANSWER["metadata"], "databases": names}})
+    node["settings"]["max_open_shards"] = most
+    found = preflight(
+        node, data={"migration": NO_OBSTACLE | {"contents": contents}}, limits=f"Max open files  {limit}  4096  files"
+    )
+    assert ids(found) == [("open-files", "blocker")] * is_refused

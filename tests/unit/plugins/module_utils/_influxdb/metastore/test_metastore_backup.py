@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import metastore_in
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 DONE = Result(0, "", "2026/11/21 01:16:14 backing up metastore to DIR/meta.00\n2026/11/21 01:16:14 backup complete\n")
@@ -92,6 +93,7 @@ def test_a_backup_is_taken_and_verified(params):
     assert program.ran == [["timeout", "-k", "10", "60", "/usr/bin/influxd", "backup", "-host", "127.0.0.1:8088", folder]]
     assert result == {
         "changed": True,
+        "migrated": False,
         "path": os.path.join(folder, "meta.00"),
         "sha256": hashlib.sha256(files.meta_00()).hexdigest(),
         "raft_sha256": digest_of(raft(params)),
@@ -143,7 +145,7 @@ def test_a_kept_backup_that_changed_is_neither_used_nor_replaced(params):
 
 def test_check_mode_predicts_and_writes_nothing(params):
     result = run(params, never, check_mode=True)
-    assert result == dict(metastore_backup.EMPTY_RESULT, changed=True)
+    assert result == dict(metastore_backup.EMPTY_RESULT, changed=True, migrated=False)
     assert not os.path.exists(os.path.dirname(params["dest"]))
 
 
@@ -262,3 +264,20 @@ def test_the_one_backup_in_a_directory(tmp_path, names, accepted):
 def test_a_directory_that_is_missing_holds_no_backup(tmp_path):
     with pytest.raises(FleetError):
         metastore_backup.single_backup(str(tmp_path / "nosuch"))
+
+
+def test_a_backup_needs_nothing_from_the_server_and_a_migrated_node_needs_no_backup(params):
+    first = run(params, Program(), expect=None, shards=None)
+    os.remove(raft(params))
+    meta_db = os.path.join(params["meta_dir"], "meta.db")
+    with open(meta_db, "wb") as stream:
+        stream.write(metastore_in(files.meta_00()))
+    assert run(params, never) == dict(first, changed=False, migrated=True)
+    assert run(params, never, dest=params["dest"] + "-new")["path"] is None
+    with open(meta_db, "wb") as stream:
+        stream.write(files.metastore())
+    assert "restore the directory from a backup" in str(refused(params, never))
+
+
+def test_a_wrong_directory_is_only_to_be_corrected(params):
+    assert str(refused(params, never, meta_dir=params["data_dir"])).endswith("What to do: correct meta_dir.")

@@ -14,10 +14,12 @@ import stat
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore_task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     content_of,
     fields,
@@ -91,7 +93,7 @@ def site(tmp_path):
 def run(site, program, check_mode=False, **changes):
     params = dict(site, **changes)
     proc = os.path.join(os.path.dirname(os.path.dirname(site["backup"])), "proc")
-    return metastore_restore.restore(params, program, clock, check_mode, proc)
+    return restore_task.restore(params, program, clock, check_mode, proc)
 
 
 def picture(path):
@@ -108,9 +110,13 @@ def picture(path):
 def refused(site, program=never, **changes):
     """The message of a refusal, before which nothing may be changed."""
     before = picture(os.path.dirname(os.path.dirname(site["meta_dir"])))
-    for check_mode in (True, False):
-        with pytest.raises(FleetError) as caught:
-            run(site, program, check_mode, **changes)
+    with pytest.raises(FleetError) as caught:
+        run(site, program, **changes)
+    if caught.value.facts.get("reason") in restore_task.PENDING and os.path.exists(os.path.join(site["meta_dir"], "raft.db")):
+        assert problem_of(caught.value) in run(site, program, True, **changes)["warnings"][0]
+    else:
+        with pytest.raises(FleetError):
+            run(site, program, True, **changes)
     assert picture(os.path.dirname(os.path.dirname(site["meta_dir"]))) == before
     return str(caught.value)
 
@@ -216,7 +222,7 @@ def test_another_file_beside_the_backup(site):
 def test_a_backup_that_is_not_the_verified_one(site):
     shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), site["backup"])
     assert "as when it was verified" in refused(site)
-    assert "not the backup in its directory" in refused(site, backup=site["backup"][:-1] + "1")
+    assert "holds no verified backup" in refused(site, backup=site["backup"][:-1] + "1")
     os.remove(site["backup"])
     assert "no backup of the metastore" in refused(site)
 
@@ -234,7 +240,7 @@ def test_metadata_that_changed_since_the_backup(site):
 
 def test_a_deleted_raft_db(site):
     os.remove(os.path.join(site["meta_dir"], "raft.db"))
-    assert "restore the directory from a backup" in refused(site)
+    assert "correct meta_dir" in refused(site)
 
 
 def test_a_meta_db_of_other_origin(site):
@@ -440,3 +446,27 @@ def test_the_record_tracks_restore_progress(site):
     look(None)
     assert [note["step"] for note in notes] == ["changing", "restored"]
     assert notes[1] == {"step": "restored", "backup": site["sha256"], "index": 44, "restored_at": 1795243800}
+
+
+DEFAULTS = dict.fromkeys(("sha256", "raft_sha256", "keep", "owner", "group"))
+
+
+def test_the_directory_of_a_backup_is_enough(site, tmp_path):
+    dest = tmp_path / "dest"
+    shutil.copytree(str(tmp_path / "backup"), str(dest / "attempt-1"))
+    assert "holds no verified backup" in refused(site, backup=str(dest), **DEFAULTS)
+    write_json(str(dest / "verified.json"), dict(site, attempt="attempt-1", file="meta.00"))
+    assert [run(site, program, backup=str(dest), **DEFAULTS)["changed"] for program in (Program(), never)] == [True, False]
+    assert os.path.isfile(str(dest / "attempt-1-original" / "former" / "raft.db"))
+    shutil.rmtree(str(dest))
+    assert not run(site, never, backup=str(dest), **DEFAULTS)["changed"]
+
+
+def test_check_mode_predicts_a_restore_after_a_predicted_backup(site):
+    assert run(site, never, True, backup=None, **DEFAULTS)["changed"]
+    assert refused(site, meta_dir=site["meta_dir"] + "x").endswith("What to do: correct meta_dir.")
+
+
+def test_the_old_binary_is_named_as_the_cause(site):
+    with pytest.raises(FleetError, match="install the new version first"):
+        run(site, Program(after=lambda meta: write(os.path.join(meta, "raft.db"), b"rebuilt")))

@@ -1,0 +1,70 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The vendor's procedure from InfluxDB 0.7 to 0.8.3 on one server. Stop all writers first.
+# Needs admin_password, and package: the path of the new deb on the node.
+- name: Upgrade InfluxDB 0.7 and migrate its data
+  hosts: influxdb_legacy
+  become: true
+  gather_facts: false
+  module_defaults:
+    group/dbfleet.upgrade.influxdb_legacy:
+      username: root
+      password: "{{ admin_password }}"
+  tasks:
+    # 0.8 does not apply the writes that are left in the WAL of 0.7.
+    - name: Wait until the server has applied its writes
+      ansible.builtin.uri:
+        url: http://127.0.0.1:8086/sync
+        url_username: root
+        url_password: "{{ admin_password }}"
+        force_basic_auth: true
+      register: sync
+      until: sync is success
+      retries: 600
+      delay: 1
+
+    - name: Query the version and the databases
+      dbfleet.upgrade.influxdb_legacy_info:
+      register: server
+
+    - name: Replace 0.7
+      when: server.version is version('0.8', '<')
+      block:
+        - name: Stop the old version
+          ansible.builtin.service:
+            name: influxdb
+            state: stopped
+
+        - name: Back up the raft and wal directories
+          dbfleet.upgrade.node_copies:
+            paths: [/opt/influxdb/shared/data/raft, /opt/influxdb/shared/data/wal]
+            dest: /var/backups/influxdb-0.7
+
+        - name: Install the new version
+          ansible.builtin.command:
+            argv: [dpkg, --force-confold, --install, "{{ package }}"]
+          changed_when: true
+
+    - name: Start the new version
+      ansible.builtin.service:
+        name: influxdb
+        state: started
+
+    - name: Wait until it responds
+      ansible.builtin.wait_for:
+        port: 8086
+
+    - name: Create the shard spaces, least specific first
+      dbfleet.upgrade.influxdb_shard_space:
+        database: "{{ server.metadata.databases }}"
+        name: "{{ item.name }}"
+        regex: "{{ item.regex }}"
+        # 0.8 silently omits shards if a query spans spaces with different durations.
+        shard_duration: 30d
+      loop:
+        - {name: short_term, regex: "/.*/"}
+        - {name: long_term, regex: "/^[A-Z].*/"}
+
+    - name: Migrate the data
+      dbfleet.upgrade.influxdb_migrate_data:

@@ -1,0 +1,42 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The vendor's procedure from InfluxDB 0.11 to 1.x. Needs package and config: the paths of the new deb and its configuration on the node.
+- name: Upgrade InfluxDB 0.11 with its metastore
+  hosts: influxdb
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Back up the metastore while the old version serves
+      dbfleet.upgrade.influxdb_metastore_backup:
+        dest: /var/backups/influxdb-metastore
+      register: metastore
+
+    - name: Stop the old version
+      ansible.builtin.service:
+        name: influxdb
+        state: stopped
+      when: not metastore.migrated
+
+    - name: Install the new version
+      ansible.builtin.command:
+        argv: [dpkg, --force-confold, --install, "{{ package }}"]
+      changed_when: true
+      when: not metastore.migrated
+
+    - name: Replace raft.db with meta.db
+      dbfleet.upgrade.influxdb_metastore_restore:
+        backup: /var/backups/influxdb-metastore
+
+    - name: Update the configuration
+      ansible.builtin.copy:
+        src: "{{ config }}"
+        dest: /etc/influxdb/influxdb.conf
+        remote_src: true
+        mode: preserve
+
+    - name: Start the new version
+      ansible.builtin.systemd_service:
+        name: influxdb
+        state: started
+        daemon_reload: true

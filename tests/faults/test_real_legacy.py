@@ -1,0 +1,202 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What only real InfluxDB 0.7 and 0.11 show, and the vendor's procedures as playbooks of modules."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+import pytest
+from conftest import LAB, TESTS, Fleet, Run, packages, task
+from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, back, done, fill, rollback
+from test_resume import kill_at
+
+from dbfleet_lab import genuine
+from dbfleet_lab.influx import Influx
+from dbfleet_lab.influxdb_legacy_clients import FAILED
+from dbfleet_lab.influxdb_legacy_fixture import END
+
+pytestmark = [
+    pytest.mark.vendor,
+    pytest.mark.skipif(
+        not {OLD, NEW} <= set(genuine.versions("influxdb_legacy")), reason=f"needs real packages of {OLD} and {NEW}"
+    ),
+]
+
+BATCH = 200
+RESTART = task("influxdb_legacy", "Stop the server")
+BEFORE_THE_STOP = tuple(
+    task("influxdb_legacy", name)
+    for name in ("Read the configuration that is now in place", "Record the start of the downtime")
+)
+
+
+def start(fleet: Callable[..., Any], nodes: int = 1) -> Legacy:
+    cluster = ("--cluster", "one") if nodes > 1 else ()
+    one: Legacy = fleet("--product", "influxdb_legacy", "--nodes", str(nodes), *cluster, "--data", "none", kind=Legacy)
+    fill(one.influx())
+    return one
+
+
+def write(one: Legacy, series: str, times: list[int], column: str = "v", database: str = "metrics") -> None:
+    content = {"name": series, "columns": ["time", column], "points": [[moment, 1] for moment in times]}
+    one.influx().post(f"/db/{database}/series", [content], time_precision="s")
+
+
+@contextmanager
+def flood(one: Legacy) -> Iterator[dict[str, int]]:
+    """Four clients write as fast as they can until 0.7 stops. Yield the acknowledged points of each series."""
+    acknowledged, ended = dict.fromkeys("abcd", 0), threading.Event()
+
+    def client(series: str, node: str) -> None:
+        influx = one.influx(node)
+        while not ended.is_set():
+            if not one.is_at(RESTART, *BEFORE_THE_STOP):
+                ended.wait(0.05)
+                continue
+            with suppress(*FAILED):
+                influx.post(
+                    "/db/metrics/series", [{"name": series, "columns": list("wxyz"), "points": [[1, 2, 3, 4]] * BATCH}]
+                )
+                acknowledged[series] += BATCH
+                continue
+            ended.wait(0.05)
+
+    nodes = list(one.hosts) * 4
+    threads = [threading.Thread(target=client, args=pair) for pair in zip(acknowledged, nodes, strict=False)]
+    for thread in threads:
+        thread.start()
+    try:
+        yield acknowledged
+    finally:
+        ended.set()
+        for thread in threads:
+            thread.join()
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_every_acknowledged_write_arrives(fleet: Callable[..., Any], nodes: int) -> None:
+    one = start(fleet, nodes)
+    with flood(one) as acknowledged:
+        run = one.run(influxdb_legacy_pause="0s")
+    assert run.code == 0, run.text[-6000:]
+    stored = {
+        name: one.influx().query("metrics", f"select count(w) from {name}")[0]["points"][0][1] for name in acknowledged
+    }
+    print(f"acknowledged: {acknowledged}, stored: {stored}, downtime: {run.nodes['influx1']['outcome']['downtime']}")
+    assert sum(acknowledged.values()) > 10_000
+    assert [name for name in stored if stored[name] < acknowledged[name]] == []
+
+
+@pytest.mark.parametrize("playbook", ["", "recover"])
+def test_a_run_that_is_killed_while_clients_are_turned_away(fleet: Callable[..., Any], playbook: str) -> None:
+    one = start(fleet)
+    before, config = one.holdings(), one.sh("influx1", f"cat {SHARED}/config.toml")
+    kill_at(one.start(), task("influxdb_legacy", "Wait until the server responds"))
+    run = one.run(playbook=playbook, fleet_hosts="all")
+    back(one, before) if playbook else done(one, run, before)
+    assert one.sh("influx1", f"cat {SHARED}/config.toml") == config
+
+
+def test_errors_of_clients_do_not_fail_the_migration(fleet: Callable[..., Any]) -> None:
+    one = start(fleet)
+    write(one, "many", list(range(END - 40_000, END)))
+    before, run = one.holdings(), one.start(influxdb_legacy_pause="1s")
+    while run.process.poll() is None:
+        with suppress(*FAILED):
+            one.influx().post("/db", {"name": "metrics"})
+        with suppress(*FAILED):
+            one.influx().query("metrics", "select nothing from many")
+        time.sleep(0.2)
+    done(one, run, before)
+    assert "Cannot create database metrics" in one.sh(
+        "influx1", f"sed -n '/Starting Migration/,/Migrating 00001/p' {SHARED}/log.txt"
+    )
+    assert rollback(one).code == 0
+    back(one, before)
+
+
+def findings(run: Run) -> dict[str, str]:
+    return {one["id"]: one["message"] for one in run.nodes["influx1"]["findings"]}
+
+
+def test_what_would_fail_after_the_switch_is_refused_before_the_stop(fleet: Callable[..., Any]) -> None:
+    one = start(fleet)
+    year = [END - number * 5 * 86400 for number in range(73)]
+    for number in range(20):
+        one.influx().post("/db", {"name": f"db{number}"})
+        write(one, "cpu", year, database=f"db{number}")
+    unmigratable = ["disk.C:\\", "win\\cpu", 'say "hi"', "a~b"]
+    for name in (*unmigratable, "it's a/b é", "[x] %s", "two\nlines"):
+        write(one, name, year[-1:])
+    write(one, "tilde", year[-1:], "c~d")
+    write(one, "forecast", [int(time.time()) + 600 * number for number in range(2, 7)])
+    one.sh("influx1", "prlimit --nofile=1024 --pid $(pgrep -u influxdb -x influxdb)")
+
+    found = findings(one.run())
+    assert one.versions() == [OLD] and "5 points in forecast" in found["future-points"]
+    assert sorted(
+        re.findall(r"(?:: |, )([^,]+?) \(database metrics\)", found["series-names"].rpartition("column's")[2])
+    ) == sorted([*unmigratable, "tilde"])
+    print(found["open-files"])
+
+    for statement in ("delete from /^(disk|win|say)/", 'drop series "a~b"', "drop series tilde"):
+        one.influx().query("metrics", statement)
+    one.sh("influx1", f"sed -i 's/^max-open-shards = 0/max-open-shards = 100/' {SHARED}/config.toml")
+    run = one.run(fleet_accept=["future-points"], influxdb_legacy_pause="0s")
+    assert (run.code, one.versions()) == (0, [NEW]), run.text[-6000:]
+    print(one.sh("influx1", f"ls {SHARED}/data/db/shard_db_v2 | wc -l"))
+
+
+def run_example(one: Fleet, name: str, package: str, **variables: Any) -> None:
+    """Run an example in check mode and twice for real. Only the first real run may change the node."""
+    node = next(iter(one.hosts))
+    subprocess.run(
+        [LAB, "exec", one.name, node, "--", "sh", "-c", "cat > /root/new.deb"],
+        input=(packages() / package).read_bytes(),
+        check=True,
+    )
+    changes = []
+    for options in (["--check"], [], []):
+        run = one.run(
+            *options, playbook=str(TESTS.parent / "docs" / "examples" / name), package="/root/new.deb", **variables
+        )
+        assert run.code == 0, run.text[-6000:]
+        changes.append(int(re.findall(r"changed=(\d+)", run.text)[-1]))
+    assert changes[0] > 0 and changes[1] > 0 and changes[2] == 0
+
+
+def test_the_vendors_procedure_for_0_7(fleet: Callable[..., Any]) -> None:
+    one = start(fleet)
+    before = one.holdings()
+    run_example(one, "legacy_upgrade.yml", f"influxdb_{NEW}_amd64.deb", admin_password="root")
+    assert (one.versions(), one.holdings()) == ([NEW], before)
+
+
+@pytest.mark.skipif(
+    not {"0.11.1", "1.4.3"} <= set(genuine.versions("influxdb")), reason="needs real packages of 0.11.1 and 1.4.3"
+)
+def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
+    one = fleet("--version", "0.11.1", "--nodes", "1")
+    questions = ("SHOW USERS", "SHOW DATABASES", "SELECT * FROM metrics..cpu")
+
+    def answers() -> list[Any]:
+        return [sorted(map(str, Influx(one.address("influx1")).query(text)[0]["values"])) for text in questions]
+
+    before = answers()
+    directories = {"meta": {"dir": "meta"}, "data": {"dir": "data", "wal-dir": "wal"}}
+    lines = [
+        line
+        for name, keys in directories.items()
+        for line in (f"[{name}]", *(f'{key} = "/var/lib/influxdb/{keys[key]}"' for key in keys))
+    ]
+    one.sh("influx1", "echo 'reporting-disabled = true\n" + "\n".join(lines) + "' > /root/new.conf")
+    run_example(one, "metastore_upgrade.yml", "influxdb_1.4.3_amd64.deb", config="/root/new.conf")
+    assert (Influx(one.address("influx1")).wait(), answers()) == ("1.4.3", before)
