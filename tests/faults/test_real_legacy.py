@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 from conftest import LAB, TESTS, Fleet, Run, packages, task
-from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, back, done, fill, rollback
+from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
 from test_resume import kill_at
 
 from dbfleet_lab import genuine
@@ -31,10 +31,14 @@ pytestmark = [
 ]
 
 BATCH = 200
-RESTART = task("influxdb_legacy", "Stop the server")
-BEFORE_THE_STOP = tuple(
+UP_TO_THE_STOP = tuple(
     task("influxdb_legacy", name)
-    for name in ("Read the configuration that is now in place", "Record the start of the downtime")
+    for name in (
+        "Read the configuration that is now in place",
+        "Record the start of the downtime",
+        "Restart one member at a time",
+        "Stop the server",
+    )
 )
 
 
@@ -51,14 +55,14 @@ def write(one: Legacy, series: str, times: list[int], column: str = "v", databas
 
 
 @contextmanager
-def flood(one: Legacy) -> Iterator[dict[str, int]]:
-    """Four clients write as fast as they can until 0.7 stops. Yield the acknowledged points of each series."""
+def flood(one: Legacy, *titles: str) -> Iterator[dict[str, int]]:
+    """Four clients write as fast as they can during the tasks with these titles. Yield the acknowledged points of each series."""
     acknowledged, ended = dict.fromkeys("abcd", 0), threading.Event()
 
     def client(series: str, node: str) -> None:
         influx = one.influx(node)
         while not ended.is_set():
-            if not one.is_at(RESTART, *BEFORE_THE_STOP):
+            if not one.is_at(*titles):
                 ended.wait(0.05)
                 continue
             with suppress(*FAILED):
@@ -84,8 +88,23 @@ def flood(one: Legacy) -> Iterator[dict[str, int]]:
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_every_acknowledged_write_arrives(fleet: Callable[..., Any], nodes: int) -> None:
     one = start(fleet, nodes)
-    with flood(one) as acknowledged:
+    with flood(one, *UP_TO_THE_STOP) as acknowledged:
         run = one.run(influxdb_legacy_pause="0s")
+    arrived(one, run, acknowledged)
+
+
+@pytest.mark.skipif(LATER not in genuine.versions("influxdb_legacy"), reason=f"needs the real package of {LATER}")
+def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) -> None:
+    one = start(fleet)
+    assert one.run().code == 0
+    with flood(one, task("influxdb_legacy", "Swap the package")) as acknowledged:
+        run = one.run(
+            fleet_target_version=LATER, fleet_package={"file": str(packages() / f"influxdb_{LATER}_amd64.deb")}
+        )
+    arrived(one, run, acknowledged)
+
+
+def arrived(one: Legacy, run: Run, acknowledged: dict[str, int]) -> None:
     assert run.code == 0, run.text[-6000:]
     stored = {
         name: one.influx().query("metrics", f"select count(w) from {name}")[0]["points"][0][1] for name in acknowledged

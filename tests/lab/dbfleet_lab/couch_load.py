@@ -61,6 +61,8 @@ class Load:
     writers: int = 2
     interval: float = 0.1
     """Seconds between two requests of a client."""
+    hurries: Callable[[], bool] = bool
+    """While this is true, the writers do not pause."""
     acknowledged: dict[str, Write] = field(default_factory=dict)
     """The last acknowledged write of every document."""
     writes: int = 0
@@ -99,7 +101,7 @@ class Load:
             name = own[-1] if turn % NEW_EVERY == 0 else chance.choice(own)
             self._write(name, turn)
             self._read_back(name)
-            self._stop.wait(self.interval)
+            self._stop.wait(0 if self.hurries() else self.interval)
 
     def _write(self, name: str, turn: int) -> None:
         known = self.acknowledged.get(name)

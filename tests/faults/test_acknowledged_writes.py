@@ -1,0 +1,98 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Clients write as fast as they can up to the stop, and every acknowledged write must survive.
+
+test_real_legacy.py and test_secured_cluster.py do the same for InfluxDB 0.7, 0.8 and a real cluster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from typing import Any
+
+import pytest
+import test_cloudant_db as couchdb
+import test_influxdb_enterprise as enterprise
+import test_influxdb_join as join
+import test_influxdb_to_enterprise as migration
+import test_new_cluster as new_cluster
+from conftest import Fleet, Run, task
+from test_resume import wait_for_output
+
+from dbfleet_lab.clients import Writer
+from dbfleet_lab.couch_load import Load
+
+Start = Callable[..., Any]
+server, move = migration.server, new_cluster.move
+
+
+@contextmanager
+def flood(one: Fleet, node: str, *titles: str, **options: Any) -> Iterator[list[Writer]]:
+    """Run four writers, which do not pause during the tasks with these titles."""
+    with ExitStack() as stack:
+        options.update(interval=0.2, hurries=lambda: one.is_at(*titles))
+        yield [stack.enter_context(Writer(one.address(node), **options)) for _client in range(4)]
+
+
+def survived(run: Run, writers: list[Writer], *hosts: str) -> None:
+    assert run.code == 0, run.text[-6000:]
+    assert sum(len(writer.acknowledged) for writer in writers) > 500
+    assert [len(replace(writer, host=host).lost()) for writer in writers for host in hosts] == [0] * len(writers) * len(
+        hosts
+    )
+
+
+@pytest.mark.parametrize("version", ["0.11.1", "1.3.9"])
+def test_influxdb(fleet: Start, version: str) -> None:
+    one = fleet("--nodes", "1", "--version", version)
+    swaps = task("influxdb", "Swap to the target version"), task("influxdb", "Restore the old version")
+    for options in ({}, {"playbook": "rollback", "fleet_hosts": "all"})[: 1 if version == "0.11.1" else 2]:
+        with flood(one, "influx1", *swaps) as writers:
+            run = one.run(**options)
+        survived(run, writers, one.address("influx1"))
+
+
+def test_influxdb_cluster(fleet: Start) -> None:
+    one = fleet(*enterprise.OPTIONS, kind=enterprise.Cluster, **enterprise.ROLLBACK)
+    with flood(one, "data1", task("influxdb_enterprise", "Change the version")) as writers:
+        run = one.run()
+    survived(run, writers, *map(one.address, enterprise.DATA))
+
+
+def test_influxdb_into_a_cluster(server: migration.Server) -> None:
+    run = server.move(influxdb_to_enterprise_finish=True)
+    wait_for_output(run, task(join.ROLE, "Record that the server is being stopped"))
+    with flood(server, "old1", "TASK", user=migration.ADMIN[0], password=migration.ADMIN[1]) as writers:
+        run.wait()
+    survived(run, writers, *(node.address for node in server.data_nodes()))
+
+
+def test_influxdb_join(fleet: Start) -> None:
+    one = join.simulated(fleet, "debian12")
+    join.prepare(one)
+    join.add_names(one)
+    title = task(join.ROLE, "Replace the server with an empty data node")
+    with flood(one, "old1", title) as writers:
+        run = one.move(fleet_accept=["clients-writing"])
+        wait_for_output(run, task(join.ROLE, "Locate the server's directories"))
+    survived(run.wait(), writers, one.address("old1"), *(node.address for node in one.data_nodes()))
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_couchdb(fleet: Start, nodes: int) -> None:
+    one = fleet("--product", "couchdb", "--nodes", str(nodes), "--balancers", "1", kind=couchdb.Cluster)
+    swap = task("cloudant_db", "Install the version")
+    with replace(one.load(), writers=4, interval=0.3, hurries=lambda: one.is_at(swap)) as load:
+        run = one.run(fleet_accept=["balancer-last-server"] if nodes == 1 else [])
+    assert run.code == 0, run.text[-6000:]
+    assert (load.writes > 100, load.lost(one.couches(list(one.hosts)), 60)) == (True, [])
+
+
+def test_couchdb_into_a_new_cluster(move: new_cluster.Move) -> None:
+    with Load(move.old, writers=4, hurries=lambda: True) as load:
+        assert move.run().code == 0
+    assert [move.run(**step).code for step in (new_cluster.OFF, new_cluster.FINISH)] == [0, 0]
+    assert (load.writes > 100, load.lost([move.new], 0)) == (True, [])
