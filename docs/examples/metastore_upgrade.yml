@@ -12,11 +12,26 @@
         dest: /var/backups/influxdb-metastore
       register: metastore
 
-    - name: Stop the old version
-      ansible.builtin.service:
-        name: influxdb
-        state: stopped
+    - name: Stop the old version, unless a new shard or user has outdated the backup
       when: not metastore.migrated
+      block:
+        - name: Stop the old version
+          ansible.builtin.service:
+            name: influxdb
+            state: stopped
+
+        - name: Check that the backup is still current
+          dbfleet.upgrade.influxdb_metastore_backup:
+            dest: /var/backups/influxdb-metastore
+      rescue:
+        - name: Start the old version again
+          ansible.builtin.service:
+            name: influxdb
+            state: started
+
+        - name: End the play
+          ansible.builtin.fail:
+            msg: The metadata changed between the backup and the stop. Run again.
 
     - name: Install the new version
       ansible.builtin.command:

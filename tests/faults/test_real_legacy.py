@@ -157,7 +157,7 @@ def test_what_would_fail_after_the_switch_is_refused_before_the_stop(fleet: Call
         write(one, name, year[-1:])
     write(one, "tilde", year[-1:], "c~d")
     write(one, "forecast", [int(time.time()) + 600 * number for number in range(2, 7)])
-    one.sh("influx1", "prlimit --nofile=1024 --pid $(pgrep -u influxdb -x influxdb)")
+    one.sh("influx1", "runuser -u influxdb -- prlimit --nofile=1024 --pid $(pgrep -u influxdb -x influxdb)")
 
     found = findings(one.run())
     assert one.versions() == [OLD] and "5 points in forecast" in found["future-points"]
@@ -209,6 +209,9 @@ def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
     def answers() -> list[Any]:
         return [sorted(map(str, Influx(one.address("influx1")).query(text)[0]["values"])) for text in questions]
 
+    while "_internal" not in str(answers()):  # the server creates it some seconds after its start
+        time.sleep(1)
+    time.sleep(2)
     before = answers()
     directories = {"meta": {"dir": "meta"}, "data": {"dir": "data", "wal-dir": "wal"}}
     lines = [

@@ -16,7 +16,7 @@
     keep: "{{ influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('kept_paths', fleet_plan_node.path, influxdb_legacy_backup) }}"
     put_back: always
     stop_first: true
-    serving: "{{ influxdb_legacy_members | length == 1 }}"
+    serving: "{{ influxdb_legacy_members | length == 1 and not influxdb_legacy_migrates | bool }}"
     ready: "{{ __influxdb_legacy_new | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.to, influxdb_legacy_ready_timeout, influxdb_legacy_ca_path) }}"
     rollback_ready: "{{ influxdb_legacy_own_address | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.from, influxdb_legacy_ready_timeout,
       influxdb_legacy_ca_path) }}"
