@@ -134,6 +134,7 @@ class Client(object):
         # type: (Any) -> None
         self.url = transport.url
         self._transport = transport
+        self._ignores_time = None  # type: Optional[bool]
 
     # Queries
 
@@ -200,6 +201,14 @@ class Client(object):
         # type: () -> Any
         """Return 0.8's shard spaces with the server's field names, in evaluation order."""
         return self._get("/cluster/shard_spaces")
+
+    def ignores_time(self):
+        # type: () -> bool
+        """Return whether results may exceed a query's time range. 0.7 sends a query to another member without it, and gets whole shards."""
+        if self._ignores_time is None:
+            terms = self.shards().values() if self.version().startswith("0.7.") else []
+            self._ignores_time = len({server for shards in terms for shard in shards or () for server in shard["serverIds"]}) > 1
+        return self._ignores_time
 
     def is_in_sync(self):
         # type: () -> bool

@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from ansible.module_utils.common.text.converters import to_text
@@ -112,6 +113,12 @@ def within(start, end):
     return u"where {0}time < {1}u".format(lower, end - 1)
 
 
+def is_within(row, start, end):
+    # type: (List[Any], Optional[int], int) -> bool
+    """Return whether a row meets the condition of within()."""
+    return bool((start is None or row[0] >= start - 1) and row[0] < end)
+
+
 def count_within(client, buckets, spans, series_spaces, budget):
     # type: (Any, List[Dict[str, Any]], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]], int) -> List[Dict[str, Any]]
     """Count buckets until the budget is reached (0: unlimited), and return them in time order."""
@@ -150,6 +157,9 @@ def split_at_shards(bucket, spans):
 def count(client, bucket, columns, series_spaces):
     # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
     """Return a bucket's {series: {column: non-null values}}, without zeros. series_spaces: {series: shard space}."""
+    if client.ignores_time():
+        found = {name: _count_rows(client, bucket, name) for name in columns}
+        return {name: of_series for name, of_series in found.items() if of_series}
     apart = series_spaces.get(bucket["database"], {})
     counts = {}  # type: Dict[str, Dict[str, int]]
     for column in sorted({column for series in columns for column in columns[series]}):
@@ -157,10 +167,10 @@ def count(client, bucket, columns, series_spaces):
         every = len(names) == len(columns) and not apart
         for part in group_by_space(names, apart):
             if QUERYABLE.match(column):
-                found = _counted(client, bucket, column, part, ALL_SERIES if every else one_of(part))
+                numbers = _counted(client, bucket, column, part, ALL_SERIES if every else one_of(part))
             else:
-                found = list(_read(client, bucket, column, part))
-            for series, number in found:
+                numbers = [(name, _count_rows(client, bucket, name).get(column, 0)) for name in part]
+            for series, number in numbers:
                 if number:
                     of_series = counts.setdefault(series, {})
                     of_series[column] = of_series.get(column, 0) + number
@@ -189,15 +199,15 @@ def _counted(client, bucket, column, names, regex):
     return [found for part in parts for found in _counted(client, bucket, column, part, one_of(part))]
 
 
-def _read(client, bucket, column, series):
-    # type: (Any, Dict[str, Any], str, List[str]) -> Iterator[Tuple[str, int]]
-    """Count a column that cannot be queried by name, reading one series of one bucket at a time."""
-    for name in series:
-        statement = u"select * from {0} {1}".format(one_of([name]), within(bucket["start"], bucket["end"]))
-        for table in client.query(bucket["database"], statement):
-            if column in table["columns"]:
-                place = table["columns"].index(column)
-                yield table["name"], sum(row[place] is not None for row in table["points"])
+def _count_rows(client, bucket, series):
+    # type: (Any, Dict[str, Any], str) -> Dict[str, int]
+    """Count the values in each column of one series by reading them, where the server cannot count."""
+    counts = collections.Counter()  # type: Any
+    statement = u"select * from {0} {1}".format(one_of([series]), within(bucket["start"], bucket["end"]))
+    for table in client.query(bucket["database"], statement):
+        for row in [row for row in table["points"] if is_within(row, bucket["start"], bucket["end"])]:
+            counts.update(column for column, value in zip(table["columns"], row) if value is not None and column not in KEYS)
+    return dict(counts)
 
 
 def one_of(names):

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.f
     KEYS,
     SECOND,
     group_by_space,
+    is_within,
     regexes,
     split_at_shards,
     within,
@@ -66,13 +67,14 @@ def _tables(client, database, regex, whole, first):
     while pending:
         start, end, rows = pending.pop()
         lowest = start or 1  # these versions cannot express earlier times
-        divisible = end - lowest > 1
+        divisible = end - lowest > 1 and not client.ignores_time()
         if rows < PAGE or not divisible:
             limit = u" limit {0}".format(PAGE) if divisible else u""
             tables = client.query(database, u"select * from {0} {1}{2}".format(regex, within(start, end), limit))
             if not divisible or all(len(table["points"]) < PAGE for table in tables):
                 for table in tables:
-                    yield dict(table, points=[row for row in table["points"] if start == first or row[0] >= lowest])
+                    points = [row for row in table["points"] if is_within(row, start, end)]
+                    yield dict(table, points=[row for row in points if start == first or row[0] >= lowest])
                 continue
         middle = (lowest + end) // 2
         pending += [(middle, end, rows // 2), (start, middle, rows // 2)]

@@ -16,7 +16,7 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import one_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import SECOND, one_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.leveldb import keys_from
 
 try:
@@ -83,11 +83,11 @@ def _has_points(client, database, name):
 
 def _future_points(client, databases, start, end):
     # type: (Any, List[str], int, int) -> List[Found]
-    """The migration's query ends at the present time. start and end are in seconds."""
+    """The migration's query ends at the present time. start and end are in seconds. Other members return past points instead."""
     statement = u"select * from /.*/ where time > {0}s and time < {1}s limit {2}".format(start, end, MOST)
-    return [
-        {"database": database, "series": table["name"], "points": len(table["points"])}
+    found = [
+        {"database": database, "series": table["name"], "points": sum(row[0] >= start * SECOND for row in table["points"])}
         for database in (databases if start < end else ())
         for table in client.query(database, statement)
-        if table["points"]
     ]
+    return [one for one in found if one["points"]]

@@ -11,6 +11,7 @@ __metaclass__ = type
 import io
 import json
 import os
+import re
 import shutil
 import sys
 import time
@@ -376,3 +377,21 @@ def test_data_may_vanish_once_its_shard_space_expires_it(start, days, expected):
     server.client.query("empty", "drop series a")
     result = server.compare(before, clock=lambda: (START + days * day) // SECOND)
     assert (result["difference_count"], len(result["not_compared"]), result["expired_values"]) == expected
+
+
+class RemoteShards(Transport):
+    """A member of a 0.7 cluster. The members that own the shards get its queries without the time range."""
+
+    def send(self, method, path, query=(), body=None, anonymous=False):
+        query = [(name, re.sub(r" where time.*?( limit \d+)?$", r"\1", value) if name == "q" else value) for name, value in query]
+        response = super(RemoteShards, self).send(method, path, query, body, anonymous)
+        return response._replace(text=re.sub(r'"serverIds": ?\[1\]', '"serverIds": [2, 3]', response.text))
+
+
+def test_a_cluster_of_0_7_is_read_like_a_single_server(start):
+    server = start("0.7.3")
+    alone = server.fingerprint(values=True)["fingerprint"]
+    server.client = Client(RemoteShards(server.node))
+    together = server.fingerprint(values=True)["fingerprint"]
+    assert (together["rows"], together["totals"], together["skipped"]) == (alone["rows"], alone["totals"], [])
+    assert server.compare(alone)["equal"]

@@ -79,6 +79,9 @@ class Client(object):
     def spaces(self):
         return []
 
+    def ignores_time(self):
+        return False
+
     def query(self, _database, statement):
         self.asked.append(statement)
         return next((self.answers[key] for key in sorted(self.answers) if statement.startswith(key)), [])
@@ -282,7 +285,8 @@ def test_counts_of_a_series_that_comes_in_parts_are_added():
 @pytest.mark.parametrize("column", ["a.b", 'a"b', "a\\b", ""])
 def test_columns_that_cannot_be_queried_are_read(column):
     client = Client()
-    client.answers["select *"][0].update(columns=["sequence_number", column, "time"], points=[[1, None, 5], [2, False, 5], [3, "", 5]])
+    points = [[MAY_29, 1, None], [MAY_29, 2, False], [MAY_29, 3, ""]]
+    client.answers["select *"][0].update(columns=["time", "sequence_number", column], points=points)
     assert fingerprint(client)["fingerprint"]["totals"]["values"] == 2
     assert client.asked[1].startswith("select * from /^(cpu)$/ where time > ")
 
