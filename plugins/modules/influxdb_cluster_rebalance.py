@@ -17,10 +17,11 @@ description:
   - Copies shards until each has its replication factor. Shards with the fewest replicas go first, to the emptiest data node.
   - With O(remove), also moves shards from full data nodes to empty ones and removes surplus replicas.
   - Truncates the current shards first if needed, as C(influxd-ctl truncate-shards) does, so that new points go to all data nodes.
-  - A shard can be copied once it is cold. That is, it is closed for new points, nothing was written to it for a while, and its data nodes
-    have compacted it, which they do within 4 hours (C(compact-full-write-cold-duration)). Until then it is in RV(left). Run again later, or
-    set O(wait).
-  - A new replica is removed again unless it has the size of its source and the source did not change during the copy.
+  - Restores the shards that a data node has lost, and replaces that node's replicas that only lack values.
+  - A missing replica is copied once its shard is closed for new points and has had no write for 30 seconds.
+  - A shard is moved once it is cold. That is, its data nodes have also compacted it, which they do within 4 hours
+    (C(compact-full-write-cold-duration)). Until then it is in RV(left). Run again later, or set O(wait).
+  - A new replica is removed again unless it has the size of its unchanged source, or the same values if the shard is not cold.
   - Run it again to resume after an interruption.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
@@ -156,7 +157,7 @@ comparison:
   type: dict
 reason:
   description:
-    - V(cluster), a member is missing, or of another version. V(copy-lost), a data node lacks a shard that it should have.
+    - V(cluster), a member is missing, or of another version. V(copy-lost), the meta nodes cannot read a replica that its node has.
     - V(copy-differs), a copy failed twice. V(room), O(room) lacks a data node.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - V(future-points) means that future-dated points block the truncation.
