@@ -207,7 +207,8 @@ def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
     questions = ("SHOW USERS", "SHOW DATABASES", "SELECT * FROM metrics..cpu")
 
     def answers() -> list[Any]:
-        return [sorted(map(str, Influx(one.address("influx1")).query(text)[0]["values"])) for text in questions]
+        influx = Influx(one.address("influx1"))
+        return [sorted(str(row) for chunk in influx.query(text) for row in chunk["values"]) for text in questions]
 
     while "_internal" not in str(answers()):  # the server creates it some seconds after its start
         time.sleep(1)
@@ -221,4 +222,5 @@ def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
     ]
     one.sh("influx1", "echo 'reporting-disabled = true\n" + "\n".join(lines) + "' > /root/new.conf")
     run_example(one, "metastore_upgrade.yml", "influxdb_1.4.3_amd64.deb", config="/root/new.conf")
-    assert (Influx(one.address("influx1")).wait(), answers()) == ("1.4.3", before)
+    assert Influx(one.address("influx1")).wait() == "1.4.3"
+    assert [sorted(set(old) ^ set(new))[:5] for old, new in zip(before, answers(), strict=True)] == [[], [], []]

@@ -9,7 +9,7 @@ import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
     MICROSECONDS,
     shard_duration,
@@ -17,13 +17,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.node import LegacyNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.spaces import Space, wished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 FILES_PER_SHARD = 4
 """LevelDB keeps its lock, its manifest and two logs open."""
 OTHER_FILES = 100
 """For the clients, the WAL and the old shard that is being read."""
+MOST_LISTED = 50
+"""The operator must deal with each series, and has no query that finds them all."""
 OPEN_FILES = re.compile(r"^Max open files +(\d+)", re.MULTILINE)
 
 
@@ -45,7 +47,7 @@ def check_data(result: Facts) -> Iterator[Finding]:
 
 
 def _listed(series: Sequence[Facts]) -> str:
-    return some(f"{one['series']} (database {one['database']})" for one in series)
+    return name_list([f"{one['series']} (database {one['database']})" for one in series], MOST_LISTED)
 
 
 def check_open_files(node: LegacyNode, result: Facts, given: Facts, limits: str) -> Iterator[Finding]:
