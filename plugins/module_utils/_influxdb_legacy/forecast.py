@@ -63,6 +63,13 @@ def read_indexes(old_shards, databases):
     return contents, sorted(unmigratable)
 
 
+def expected_errors(unmigratable):
+    # type: (List[Tuple[str, str]]) -> List[str]
+    """Return parts of the lines that 0.8 logs for these series. It fails to parse a name, or looks for what it has made of it."""
+    misread = [name.partition(u"~")[0].replace(u"\\", u"") for _database, name in unmigratable]
+    return [u"Problem migrating series "] + [u"Error looking up fields for {0}: ".format(name) for name in misread]
+
+
 def _names(keys, prefix):
     # type: (List[bytes], bytes) -> List[Tuple[str, str]]
     """Return the database and the rest of each key."""

@@ -24,13 +24,16 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.c
     STILL_0_7,
     parse_version,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import read_indexes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import (
+    expected_errors,
+    read_indexes,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -49,7 +52,6 @@ VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
 SYNC_LIMIT, SYNC_PAUSE = 120.0, 0.1
-UNPARSED_NAME = "Problem migrating series "
 SHOWN = 5
 
 MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
@@ -271,7 +273,7 @@ class Migration(object):
     def _refuse_names(self):
         # type: () -> None
         """The server skips most of these series without an error."""
-        names = read_indexes(self._storage.old_shards(), [to_text(name) for name in self._client.databases()])[1]
+        names = self._unmigratable(self._storage.old_shards())
         if names:
             raise FleetError(
                 "0.8 does not migrate these series: " + name_list([u"{1} (database {0})".format(*name) for name in names]),
@@ -350,7 +352,14 @@ class Migration(object):
     def _errors(self, names):
         # type: (List[str]) -> List[str]
         lines = [line for name in names if name in self._log.attempts for line in self._log.attempts[name].errors]
-        return [line for line in lines if not (self._skips_names and UNPARSED_NAME in line)]
+        if not (lines and self._skips_names):
+            return lines
+        expected = expected_errors(self._unmigratable([shard for shard in self._storage.old_shards() if shard["id"] in names]))
+        return [line for line in lines if not any(text in to_text(line) for text in expected)]
+
+    def _unmigratable(self, shards):
+        # type: (List[Dict[str, Any]]) -> List[Tuple[str, str]]
+        return read_indexes(shards, [to_text(name) for name in self._client.databases()])[1]
 
 
 def _failure(reason, found, expected, **facts):

@@ -440,11 +440,18 @@ def test_series_that_would_be_left_behind_are_refused_or_skipped(setting, tmp_pa
         archive.extractall(str(tmp_path / "db" / "shard_db"))
     setting.node.databases = ["metrics"]
     assert "a~b (database metrics)" in str(setting.failure()) and setting.node.changes() == []
-    problem = real.WRITE_FAILED.replace("Writing Series data: disk is full", 'Problem migrating series say "hi"')
-    setting.folders.log([real.BEGUN, real.migrating("00003"), real.database("test"), problem, real.done("test")])
-    setting.folders.mark("00003")
-    setting.folders.migrate("00002", "00001")
+    setting.folders.log([real.BEGUN])
+    setting.folders.migrate("00003", "00002")
+    setting.folders.mark("00001")
+
+    def log(*problems):
+        lines = [real.WRITE_FAILED.replace("Writing Series data: disk is full", problem) for problem in problems]
+        setting.folders.log([real.migrating("00001"), real.database("test")] + lines + [real.done("test")])
+
+    log('Problem migrating series say "hi"', "Error looking up fields for wincpu: Coulnd't look up columns for series: wincpu")
     assert not setting.ensure(skip_unmigratable=True)["changed"]
+    log("Error looking up fields for cpu: Coulnd't look up columns for series: cpu")
+    assert "fields for cpu" in str(setting.failure(skip_unmigratable=True))
 
 
 def test_the_migration_ends_when_its_points_are_written(setting, monkeypatch):
