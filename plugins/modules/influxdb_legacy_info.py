@@ -209,7 +209,9 @@ def gather(client, params):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
     found = read_legacy(client, params)
     if "migration" in params["gather"]:
-        found["migration"] = forecast(client, Storage(params["data_dir"]).old_shards(), shards_of(client.shards()), time.time())
+        storage = Storage(params["data_dir"])
+        storage.require()
+        found["migration"] = forecast(client, storage.old_shards(), shards_of(client.shards()), time.time())
     return found
 
 

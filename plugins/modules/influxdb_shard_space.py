@@ -19,7 +19,8 @@ description:
   - Create the spaces before you migrate the 0.7 data. Each point goes to the first matching space. If none matches, the server creates a
     catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
-  - Warns if a space can never match, if none matches every series, or if the shard durations of a database differ.
+  - Warns if a space can never match, if none matches every series, if the shard durations of a database differ, or if a changed
+    retention policy expires existing shards.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy

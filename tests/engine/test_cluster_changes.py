@@ -273,6 +273,7 @@ def test_writes_that_a_restarted_node_missed_are_found(cluster):
     first.config["hinted-handoff"]["enabled"] = False
     first.restart()
     assert (is_enabled(), restart_and_compare().get("reason")) == (False, "replica-differs")
+    assert "in the future" in call(cluster, "info", compare_since=since * 1000)["msg"]
 
 
 def test_a_missed_deletion_is_repaired_as_advised(cluster):

@@ -38,6 +38,7 @@ UP_TO_THE_STOP = tuple(
         "Record the start of the downtime",
         "Restart one member at a time",
         "Stop the server",
+        "Swap the package",
     )
 )
 

@@ -46,6 +46,10 @@ class DataNodes(object):
             raise FleetError("{0} is not a data node of the cluster".format(address), reason="server")
         return LocalReader(connect(self._target(address)), self._members[address.lower()]["id"])
 
+    def url(self, address):
+        # type: (str) -> str
+        return connection.base_url(self._target(address))
+
     def version(self, address):
         # type: (str) -> Optional[str]
         """Return the version that a node itself reports, or None if it does not respond."""

@@ -40,7 +40,7 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
     if wanted and member and member["kind"] == "data":
         _require_joined(leader, data_nodes(params, leader.members()), member["address"])
     if wanted == (member is not None):
-        return {"changed": False, "member": member}
+        return dict(_other_kind(leader, params), changed=False, member=member)
     leader.require_changeable()
     direct = data_nodes(params, leader.members())
     if params["kind"] == "meta":
@@ -91,6 +91,15 @@ def _find(leader, params):
         raise FleetError("The meta node shows no members, so it has lost its quorum", remedy="run again", reason="no-leader")
     named = [member for member in members if member["kind"] == params["kind"]]
     return next((member for member in named if member["address"].lower() == params["address"].lower()), None)
+
+
+def _other_kind(leader, params):
+    # type: (Any, Found) -> Found
+    """Return a warning if the address is that of a member of the other kind."""
+    other = "meta" if params["kind"] == "data" else "data"
+    if params["state"] == "absent" and _find(leader, dict(params, kind=other)):
+        return {"warnings": ["{0} is a {1} node. Set kind to {1} to remove it".format(params["address"], other)]}
+    return {}
 
 
 def _change(leader, member, params, nodes, connect):
@@ -160,8 +169,8 @@ def _require_joined(leader, nodes, address):
         return
     if not known and leader.shards():
         raise FleetError(
-            "{0} is listed as a member, but does not know the cluster's databases. It may have lost its meta directory".format(address),
-            remedy="replace it: remove it with force, add it again and rebalance",
+            "{0} is listed as a member, but the server at {1} does not know the cluster's databases".format(address, nodes.url(address)),
+            remedy="check data_nodes. If this is the member, it has lost its meta directory and must be replaced",
             reason="node-not-joined",
         )
 
@@ -187,9 +196,10 @@ def _require_empty(nodes, address, force, check_mode):
     if shards:
         databases = sorted({shard["tags"]["database"] for shard in shards})
         raise FleetError(
-            "{0} already has {1}, in {2}".format(address, plural(len(shards), "shard"), name_list(databases)),
+            "{0} already has {1}, in {2}".format(nodes.url(address), plural(len(shards), "shard"), name_list(databases)),
             "an empty node, because its shard ids would collide with the cluster's and mix databases",
-            "stop the node, move its meta, data and wal directories aside, and start it again; influxdb_transfer can import them later",
+            "check address and data_nodes, which may lead to a member under another name. A standalone server joins with its data "
+            "through the playbook influxdb_to_enterprise",
             reason="node-not-empty",
         )
     return []

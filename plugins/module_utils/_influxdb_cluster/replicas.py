@@ -238,6 +238,8 @@ def _is_written(shard, period):
 def require_equal(nodes, shards, accept, sleep, since=None):
     # type: (Any, List[Found], List[str], Callable[[float], Any], Optional[float]) -> Found
     """Compare the replicas after hinted handoff, and return the record. since: only what was written from this time (epoch) on."""
+    if since is not None and since - LATENESS > time.time():
+        raise FleetError("compare_since is in the future, so nothing would be compared", "seconds since 1970", "correct it, or the clocks")
     await_delivery(nodes, shards, sleep)
     period = None if since is None else (int(since - LATENESS) * BILLION, int(time.time() + 1) * BILLION)
     record = compare_all(nodes, shards, sleep, period)

@@ -108,7 +108,6 @@ class Migration(object):
         self._skips_names = params.get("skip_unmigratable")
         self._interval = params["interval"]
         self._storage = Storage(params["data_dir"])
-        self._data_dir = params["data_dir"]
         self._clock = clock
         self._sleep = sleep
         self._began = clock()
@@ -131,7 +130,7 @@ class Migration(object):
     def _ensure(self, limit, check_mode):
         # type: (float, bool) -> Dict[str, Any]
         version = self._client.version()
-        self._refuse_directory()
+        self._storage.require()
         if check_mode and parse_version(version)[:2] == (0, 7):
             return dict(self._result(True), warnings=[STILL_0_7])
         if parse_version(version) > parse_version(VERSIONS[-1]) and not self._unmarked():
@@ -239,12 +238,6 @@ class Migration(object):
         }
 
     # Refusals
-
-    def _refuse_directory(self):
-        # type: () -> None
-        if not (self._storage.has_shard_directory() or self._storage.has_raft()):
-            found = "There are no shards in {0}/db".format(self._data_dir)
-            raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
 
     def _refuse_version(self, version):
         # type: (str) -> None

@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import json
 import re
+import time
 from fractions import Fraction
 
 from ansible.module_utils.common.text.converters import to_native, to_text
@@ -150,12 +151,23 @@ class ShardSpace(object):
             self._refuse([after[database] for database in differing])
         if any(database in before for database in differing):
             self._refuse_change()
+        expiring = self._expiring([after[database] for database in differing if database in before])
         if differing and not check_mode:
             for database in differing:
                 send = self._client.change_space if database in before else self._client.create_space
                 send(database, to_server(after[database]))
             after = self._seen(after)
-        return dict(self._result(before, after), warnings=self._warnings(after, check_mode) if differing else [])
+        return dict(self._result(before, after), warnings=expiring + self._warnings(after, check_mode) if differing else [])
+
+    def _expiring(self, spaces):
+        # type: (List[Dict[str, Any]]) -> List[str]
+        """Warn of the existing shards that the server deletes under the new retention policies."""
+        kept = {space["database"]: retention(space["retention_policy"]) for space in spaces}
+        limits = {database: time.time() - float(age) / MICROSECONDS["s"] for database, age in kept.items() if age}
+        shards = [one for one in self._client.shards() if one["spaceName"] == self._name] if limits else []
+        old = [one for one in shards if one["endTime"] < limits.get(one["database"], one["endTime"])]
+        words = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
+        return [words.format(plural(len(old), "shard"), self._of(*sorted({one["database"] for one in old})))] if old else []
 
     def _warnings(self, after, check_mode):
         # type: (Dict[str, Dict[str, Any]], bool) -> List[str]

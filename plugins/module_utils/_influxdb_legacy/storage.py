@@ -20,6 +20,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     list_dir,
     os_path,
@@ -58,6 +59,13 @@ class Storage(object):
     def has_shard_directory(self):
         # type: () -> bool
         return any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW))
+
+    def require(self):
+        # type: () -> None
+        """Fail if this is not a data directory, which would otherwise look like one without shards."""
+        if not (self.has_shard_directory() or self.has_raft()):
+            found = "There are no shards in {0}/db".format(path_text(self._data))
+            raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]

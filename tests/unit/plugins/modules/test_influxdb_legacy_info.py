@@ -62,6 +62,12 @@ def test_0_8_reports_its_spaces_in_their_order(running, folders):
     assert PASSWORD not in json.dumps(result) and running.node.changes() == []
 
 
+def test_a_mistyped_directory_is_not_one_without_obstacles(running, tmp_path):
+    params = running.params(gather=["migration"], data_dir=str(tmp_path / "dta"), log_file="log.txt")
+    with pytest.raises(FleetError, match="correct data_dir"):
+        influxdb_legacy_info.gather(connect(params), params)
+
+
 def test_0_7_has_two_kinds_of_shards_and_no_spaces(running, folders):
     running.node.release = "0.7.3"
     result = info(running, folders, ["metadata", "shards"])

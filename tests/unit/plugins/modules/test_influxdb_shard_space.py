@@ -227,6 +227,13 @@ def test_a_space_that_harms_the_others_is_warned_of(running, check_mode, values,
     assert [words in text for text in change(running, check_mode, **values)["warnings"]] == ([True] if words else [])
 
 
+@pytest.mark.parametrize(("retention", "warnings"), [("1m", 1), ("500y", 0), ("inf", 0)])
+def test_a_retention_policy_that_expires_shards_is_warned_of(running, retention, warnings):
+    running.node.shards = [dict(SHARD, spaceName="short_term")]
+    found = change(running, True, name="short_term", retention_policy=retention)["warnings"]
+    assert ["deletes 1 shard" in text for text in found] == [True] * warnings
+
+
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):
     running.node.release = "0.7.3"
     assert change(running, True, regex="/.*/")["changed"]

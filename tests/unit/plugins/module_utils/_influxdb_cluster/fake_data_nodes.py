@@ -24,6 +24,9 @@ class Nodes(object):
     def __call__(self, _params, _members):
         return self
 
+    def url(self, address):
+        return "http://{0}:8086".format(address.partition(":")[0])
+
     def _connect(self, address):
         if address in self.down:
             raise FleetError("connection refused", reason="unreachable")

@@ -83,7 +83,7 @@ def test_a_member_is_added_once():
 @pytest.mark.parametrize("options", [{}, {"force": True}, {"check_mode": True}])
 def test_a_node_with_shards_is_not_added(options):
     leader = Leader([META])
-    with pytest.raises(FleetError, match="already has 2 shards, in _internal, old"):
+    with pytest.raises(FleetError, match=r"http://data1:8086 already has 2 shards, in _internal, old.* check address and data_nodes"):
         change(leader, nodes=Nodes(["old", "_internal"]), **options)
     assert leader.asked == []
 
@@ -181,10 +181,16 @@ def test_a_meta_node_is_removed_only_if_a_majority_of_the_others_responds(states
 
 
 def test_a_listed_data_node_that_does_not_know_the_cluster_is_not_present():
-    with pytest.raises(FleetError, match="lost its meta directory"):
+    with pytest.raises(FleetError, match=r"server at http://data1:8086 .* check data_nodes"):
         change(Leader([META, DATA], [SHARED]), nodes=Nodes(joined=False))
     assert not change(Leader([META, DATA]), nodes=Nodes(joined=False))[0]["changed"]
     assert not change(Leader([META, DATA], [SHARED]), nodes=Nodes(down=["data1:8088"]))[0]["changed"]
+
+
+def test_the_address_of_the_other_kind_of_member_is_warned_of():
+    leader = Leader([META, DATA])
+    assert "Set kind to meta" in change(leader, state="absent", address="meta1:8091")[0]["warnings"][0]
+    assert "warnings" not in change(leader, state="absent", address="gone:8088")[0] and leader.asked == []
 
 
 def test_check_mode_changes_nothing():
