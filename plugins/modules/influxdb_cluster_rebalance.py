@@ -17,7 +17,7 @@ description:
   - Copies shards until each has its replication factor. Shards with the fewest replicas go first, to the emptiest data node.
   - With O(remove), also moves shards from full data nodes to empty ones and removes surplus replicas.
   - Truncates the current shards first if needed, as C(influxd-ctl truncate-shards) does, so that new points go to all data nodes.
-  - Restores the shards that a data node has lost, and replaces that node's replicas that only lack values.
+  - Restores the shards that a data node has lost, and, if it lost a whole database, the current ones that writes have created again.
   - A missing replica is copied once its shard is closed for new points and has had no write for 30 seconds.
   - A shard is moved once it is cold. That is, its data nodes have also compacted it, which they do within 4 hours
     (C(compact-full-write-cold-duration)). Until then it is in RV(left). Run again later, or set O(wait).

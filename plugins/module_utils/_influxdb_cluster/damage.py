@@ -9,8 +9,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import holders, lost_replicas
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import (
+    holders,
+    lost_replicas,
+    readable,
+)
 
 try:
     from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -18,6 +23,10 @@ try:
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+
+RECENT = 86400 * 10**9
+"""Nanoseconds since its end within which a shard is expected to have had writes."""
 
 
 def confirmed_losses(nodes, shards):
@@ -28,21 +37,30 @@ def confirmed_losses(nodes, shards):
     return lost - {(int(row["tags"]["id"]), address) for address in addresses for row in nodes.statistics(address, "shard")}
 
 
-def damaged_replicas(nodes, shards, sleep):
-    # type: (Any, List[Found], Callable[[float], Any]) -> Set[Tuple[int, str]]
-    """Return shard id and address of the lost replicas, and of the incomplete ones on the same nodes.
+def damaged_replicas(nodes, shards, sleep, now):
+    # type: (Any, List[Found], Callable[[float], Any], str) -> Set[Tuple[int, str]]
+    """Return shard id and address of the lost replicas, and of the incomplete ones that writes have created again since the loss.
 
-    A write to a lost shard creates it again, with that point alone. On a node that has lost nothing, the same difference may mean that
-    the other node missed a deletion, so it is left to the operator.
+    A replica also lacks values if the other node has missed a deletion. So only the recent shards of an emptied database qualify,
+    and any other difference is left to the operator.
     """
     lost = confirmed_losses(nodes, shards)
-    suspects = {address for _number, address in lost}
+    recent = [shard for shard in shards if parse_time(shard["end"]) > parse_time(now) - RECENT]
+    older = [shard for shard in shards if shard not in recent]
     pairs = {
         (shard["id"], address): [Pair(shard["id"], other, address) for other in holders(shard) if other != address]
-        for shard in shards
-        for address in suspects.intersection(holders(shard))
+        for shard in recent
+        for address in {address for _number, address in lost}.intersection(holders(shard))
+        if _was_emptied(address, shard["database"], older, [one for one in shards if (one["id"], address) in lost])
     }
     found = Comparison(nodes, shards, sleep).run([pair for some in pairs.values() for pair in some])
     if found.unread:
         raise FleetError(min(found.unread.values()), remedy="check data_nodes and data_password", reason="replica-unread")
     return lost.union(replica for replica, some in pairs.items() if some and all(pair in found.lacks for pair in some))
+
+
+def _was_emptied(address, database, older, lost):
+    # type: (str, str, List[Found], List[Found]) -> bool
+    """Return whether a node has none of the older shards left, at all or of a database of which it has lost some."""
+    kept = {shard["database"] for shard in older if any(owner["address"] == address for owner in readable(shard))}
+    return not kept or (database not in kept and any(shard["database"] == database for shard in lost))

@@ -127,7 +127,7 @@ class Rebalance(object):
         if lost_replicas(cluster["shards"]):
             await_delivery(nodes, cluster["shards"], self._sleep)
             cluster = self._inspect()
-        self._damaged = damaged_replicas(nodes, _user_shards(cluster), self._sleep)
+        self._damaged = damaged_replicas(nodes, _user_shards(cluster), self._sleep, self._now())
         return self._inspect() if lost_replicas(cluster["shards"]) else cluster
 
     def _inspect(self):

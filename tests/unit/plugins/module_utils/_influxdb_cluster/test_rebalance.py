@@ -345,6 +345,13 @@ def test_a_replaced_node_keeps_values_that_it_alone_has(cluster):
     assert (refusal(cluster, accept=["future-points"]), cluster.removed) == ("replica-differs", [])
 
 
+def test_the_loss_of_one_shard_does_not_undo_a_deletion_in_the_others(cluster):
+    replaced(cluster)
+    cluster.shard(1 * GB, [1, 2], end="2026-12-07T00:00:00Z")
+    planned = cluster.run(check_mode=True, accept=["future-points"])["plan"]
+    assert sorted((step["shard"], step["action"]) for step in planned) == [(1, "copy"), (2, "copy")]
+
+
 def test_a_replica_that_its_owner_reports_is_not_overwritten(cluster):
     cluster.shard(1 * GB, [1, 2])["copies"][DATA[1]] = LOST
     cluster.nodes.statistics = lambda _address, _name: [{"tags": {"id": "1"}}]
