@@ -11,7 +11,8 @@ minor_changes:
   - influxdb_metastore_backup needs only ``dest``, influxdb_metastore_restore only ``backup``, and influxdb_cluster_member on a meta node only ``address``.
   - influxdb_metastore_backup, influxdb_metastore_restore, influxdb_shard_space, influxdb_migrate_data - a playbook of these passes check mode
     before the upgrade, and changes nothing after it.
-  - influxdb_shard_space - warns of shadowed spaces, a missing catch-all and different shard durations.
+  - influxdb_shard_space - warns of shadowed spaces, a missing catch-all, different shard durations and a retention that expires shards.
+    A space that would hide all data of another needs ``force``.
   - influxdb_migrate_data - refuses series that 0.8 would skip, unless ``skip_unmigratable`` is set.
 security_fixes:
   - influxdb_to_enterprise - a user of the cluster no longer gains the grants of its namesake on the server unnoticed (``user-exists``).

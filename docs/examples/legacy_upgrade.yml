@@ -31,6 +31,12 @@
     - name: Replace 0.7
       when: server.version is version('0.8', '<')
       block:
+        - name: Refuse the series and points that 0.8 would leave behind
+          dbfleet.upgrade.influxdb_legacy_info:
+            gather: [migration]
+          register: obstacles
+          failed_when: obstacles.migration is undefined or obstacles.migration.unmigratable + obstacles.migration.future != []
+
         - name: Stop the old version
           ansible.builtin.service:
             name: influxdb

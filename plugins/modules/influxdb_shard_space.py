@@ -78,7 +78,9 @@ options:
       - V(1) for a new space if not given.
     type: int
   force:
-    description: Remove a space even if it holds shards. Their data is destroyed.
+    description:
+      - Remove a space even if it holds shards. Their data is destroyed.
+      - Create a space even if it shadows one that holds shards. Queries no longer return the stored points of the series that move.
     type: bool
     default: false
 seealso:
@@ -191,7 +193,7 @@ def change(params, check_mode):
     space = ShardSpace(client, params["database"], params["name"])
     if params["state"] == "absent":
         return space.absent(params["force"], check_mode)
-    return space.present({name: params[name] for name in VALUES if params[name] is not None}, check_mode)
+    return space.present({name: params[name] for name in VALUES if params[name] is not None}, check_mode, params["force"])
 
 
 def main():

@@ -57,17 +57,15 @@ SHOWN = 5
 MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
 PAUSE = re.compile(u"^(?:0|(?:[0-9]+(?:\\.[0-9]*)?(?:ns|us|ms|s|m|h))+)$")
 
+AGAIN = "remove the MIGRATED files of these shards and run again, which restores the old values that were deleted or overwritten since"
 REMEDIES = {
     "unmarked": "fix the errors and run again; marked shards are skipped",
-    "log-errors": (
-        "fix the errors, remove the MIGRATED files of these shards, and run again; migrating twice is safe"
-    ),
+    "log-errors": "fix the errors. Then " + AGAIN,
     "raft-missing": (
         "stop the server, restore 0.7's raft directory from the backup, remove every MIGRATED file, start the server and run again"
     ),
     "log-missing": (
-        "set log_file to a complete log at level info; if there is none, remove the MIGRATED files "
-        "of these shards and run again; migrating twice is safe"
+        "set log_file to a complete log at level info. If an earlier run has verified the migration, omit this task. Otherwise " + AGAIN
     ),
     "not-started": "check that log_file and data_dir are those of this server, then run again",
     "interrupted": "find out why the server restarted, then run again; marked shards are skipped",
@@ -132,6 +130,7 @@ class Migration(object):
         version = self._client.version()
         self._storage.require()
         if check_mode and parse_version(version)[:2] == (0, 7):
+            self._refuse_names()
             return dict(self._result(True), warnings=[STILL_0_7])
         if parse_version(version) > parse_version(VERSIONS[-1]) and not self._unmarked():
             return self._result(False)
@@ -143,7 +142,7 @@ class Migration(object):
             self._refuse_log()
         if self._may_start or not due:
             self._verify()
-        if due and self._may_start and not self._skips_names:
+        if due and self._may_start:
             self._refuse_names()
         if due and not check_mode:
             self.start()
@@ -266,7 +265,7 @@ class Migration(object):
     def _refuse_names(self):
         # type: () -> None
         """The server skips most of these series without an error."""
-        names = self._unmigratable(self._storage.old_shards())
+        names = [] if self._skips_names else self._unmigratable(self._storage.old_shards())
         if names:
             raise FleetError(
                 "0.8 does not migrate these series: " + name_list([u"{1} (database {0})".format(*name) for name in names]),

@@ -141,8 +141,8 @@ class ShardSpace(object):
         self._version = client.version()
         require_legacy(self._version, HAS_SPACES)
 
-    def present(self, values, check_mode):
-        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    def present(self, values, check_mode, force=False):
+        # type: (Dict[str, Any], bool, bool) -> Dict[str, Any]
         """Create or update the space. Omitted values stay unchanged, or get the server's defaults."""
         before = self._find()
         after = {database: self._wanted(database, before.get(database), values) for database in self._databases}
@@ -151,13 +151,18 @@ class ShardSpace(object):
             self._refuse([after[database] for database in differing])
         if any(database in before for database in differing):
             self._refuse_change()
+        found = self._findings(after) if differing else []
+        if not force:
+            self._refuse_hiding(found)
         expiring = self._expiring([after[database] for database in differing if database in before])
         if differing and not check_mode:
             for database in differing:
                 send = self._client.change_space if database in before else self._client.create_space
                 send(database, to_server(after[database]))
             after = self._seen(after)
-        return dict(self._result(before, after), warnings=expiring + self._warnings(after, check_mode) if differing else [])
+        # In check mode, the server does not show the catch-all of an earlier task.
+        serious = [one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")]
+        return dict(self._result(before, after), warnings=expiring + sorted({"Shard spaces: " + one["text"] for one in serious}))
 
     def _expiring(self, spaces):
         # type: (List[Dict[str, Any]]) -> List[str]
@@ -169,14 +174,12 @@ class ShardSpace(object):
         words = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
         return [words.format(plural(len(old), "shard"), self._of(*sorted({one["database"] for one in old})))] if old else []
 
-    def _warnings(self, after, check_mode):
-        # type: (Dict[str, Dict[str, Any]], bool) -> List[str]
-        """Judge the space among the others. In check mode, the server shows neither it nor a catch-all of an earlier task."""
+    def _findings(self, after):
+        # type: (Dict[str, Dict[str, Any]]) -> List[Dict[str, Any]]
+        """Judge the requested space among the existing ones."""
         shown = [after.get(one["database"], one) if one["name"] == self._name else one for one in ordered(self._client.spaces())]
         spaces = [space for space in after.values() if space not in shown] + shown
-        found = findings(spaces, [to_native(database) for database in self._databases], None)
-        serious = [one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")]
-        return sorted({"Shard spaces: " + one["text"] for one in serious})
+        return findings(spaces, [to_native(database) for database in self._databases], None)
 
     def absent(self, force, check_mode):
         # type: (bool, bool) -> Dict[str, Any]
@@ -270,6 +273,18 @@ class ShardSpace(object):
                 "use 0.8.3; removing and recreating the space destroys its data",
                 reason="release",
                 version=self._version,
+            )
+
+    def _refuse_hiding(self, found):
+        # type: (List[Dict[str, Any]]) -> None
+        """Queries read a series only from the first space that matches it."""
+        hidden = {(one["database"], one["space"]) for one in found if one["kind"] == "unreachable" and one["by"] == self._name}
+        holding = sorted(hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())})
+        if holding:
+            raise FleetError(
+                "The shard space {0} would hide all data of the space {1}".format(self._of(holding[0][0]), to_native(holding[0][1])),
+                remedy="check name and regex; force accepts it",
+                reason="data",
             )
 
     def _refuse_loss(self, spaces, force):

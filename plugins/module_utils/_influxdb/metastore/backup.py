@@ -189,8 +189,8 @@ class Backup(object):
             raise FleetError(
                 "{0} is not the metadata of this server: {1}".format(path_text(path), "; ".join(wrong[:MAX_LISTED])),
                 "exactly the server's metadata, including every shard on disk",
-                "query the server and run again, because its metadata may have changed. If shards on disk are"
-                " unknown to the server, move them away first",
+                "check that host, data_dir and wal_dir belong to one server, and run again, because its metadata may have changed."
+                " Move shards away only if SHOW SHARDS does not list them",
                 differences=wrong,
             )
         return metastore

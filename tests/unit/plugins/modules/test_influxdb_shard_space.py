@@ -234,6 +234,12 @@ def test_a_retention_policy_that_expires_shards_is_warned_of(running, retention,
     assert ["deletes 1 shard" in text for text in found] == [True] * warnings
 
 
+def test_a_mistyped_name_does_not_hide_the_data(running):
+    running.node.shards = [dict(SHARD, spaceName="short_term")]
+    assert "would hide all data of the space short_term" in str(failure(running, name="short_trem", regex="/.*/"))
+    assert running.node.changes() == [] and change(running, name="short_trem", regex="/.*/", force=True)["changed"]
+
+
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):
     running.node.release = "0.7.3"
     assert change(running, True, regex="/.*/")["changed"]

@@ -89,7 +89,7 @@ def ask_0_8(params, before, migrated):
     client = connect(params)
     every = {"regex": u"/.*/", "retention_policy": u"inf", "shard_duration": u"7d"}
     for name, values in ((u"short", every), (u"long", dict(every, regex=u"/^[A-Z].*/")), (u"long", dict(every, shard_duration=u"30d"))):
-        ShardSpace(client, list(DATABASES), name).present(values, False)
+        ShardSpace(client, list(DATABASES), name).present(values, False, force=True)
     ShardSpace(client, [u"empty"], u"long").absent(False, False)
     told["migrates"] = client.migrate("0s")
     migrated()

@@ -224,7 +224,7 @@ def test_a_backup_that_is_not_the_verified_one(site):
     assert "as when it was verified" in refused(site)
     assert "holds no verified backup" in refused(site, backup=site["backup"][:-1] + "1")
     os.remove(site["backup"])
-    assert "no backup of the metastore" in refused(site)
+    assert "holds no verified backup" in refused(site)
 
 
 @pytest.mark.parametrize("name", sorted(set(os.listdir(files.DAMAGED)) - {"onebyte.meta.00"}))
