@@ -48,6 +48,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 RAFT, META_DB = "raft.db", "meta.db"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
+NOT_SERVING = "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
 
@@ -132,7 +133,7 @@ class Backup(object):
         before = self._raft_digest()
         directory = self._new_directory()
         try:
-            execute(self._command(directory), self.params["timeout"], self.run_command)
+            execute(self._command(directory), self.params["timeout"], self.run_command, remedy=NOT_SERVING)
             path = single_backup(directory)
             content, on_disk = content_of(path), shards_on_disk(self.directories)
             if self._raft_digest() != before:

@@ -189,7 +189,7 @@ def test_the_differences_are_returned(params):
 def test_a_failing_binary_leaves_nothing(params):
     said = "2026/11/21 01:16:14 backup failed: dial tcp 127.0.0.1:8088: connect: connection refused\n"
     error = refused(params, Program(None, Result(1, "", said)))
-    assert "connection refused" in str(error)
+    assert "connection refused" in str(error) and "reinstall the old one" in str(error)
     assert os.listdir(params["dest"]) == []
 
 
