@@ -142,7 +142,7 @@ without_room:
   type: list
   elements: int
 unread:
-  description: Ids of shards whose owners report no shards at all, because they are new or have just gone down.
+  description: Ids of shards whose owners report no shards at all, because they are new, have just gone down, or have lost their data.
   returned: success
   type: list
   elements: int

@@ -105,7 +105,7 @@ EXAMPLES = r"""
   loop_control:
     label: "{{ item.name }}"
 
-- name: Keep measurements for 90 days in three databases
+- name: Keep measurements for 90 days in three databases, before the first of them is written
   dbfleet.upgrade.influxdb_shard_space:
     username: root
     password: "{{ influxdb_root_password }}"

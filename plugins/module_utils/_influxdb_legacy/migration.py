@@ -64,9 +64,7 @@ REMEDIES = {
     "raft-missing": (
         "stop the server, restore 0.7's raft directory from the backup, remove every MIGRATED file, start the server and run again"
     ),
-    "log-missing": (
-        "set log_file to a complete log at level info. If an earlier run has verified the migration, omit this task. Otherwise " + AGAIN
-    ),
+    "log-missing": "set log_file to a complete log at level info. Only if there is none, " + AGAIN,
     "not-started": "check that log_file and data_dir are those of this server, then run again",
     "interrupted": "find out why the server restarted, then run again; marked shards are skipped",
     "limit": "run again to keep waiting, or raise limit, or lower pause",
@@ -137,6 +135,8 @@ class Migration(object):
         self._refuse_version(version)
         self._refuse_raft()
         self._log.update()
+        if self._storage.is_verified():
+            return self._result(False)
         due = bool(self._unmarked())
         if self._marks:
             self._refuse_log()
@@ -149,6 +149,7 @@ class Migration(object):
             self.wait(limit)
             self._verify()
             self._await_writes()
+            self._storage.record_verified()
         return self._result(due)
 
     def start(self):

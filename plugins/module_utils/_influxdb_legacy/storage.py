@@ -7,6 +7,7 @@
     DATA/raft                          databases, users, shards; without it the server knows none of them
     DATA/db/shard_db/00001             a shard of 0.7 (LevelDB)
     DATA/db/shard_db/00001/MIGRATED    "done.", once 0.8 has migrated it, or believes so
+    DATA/db/shard_db/00001/VERIFIED-T  empty; the log has confirmed the marker that was written at the time T
     DATA/db/shard_db_v2/00014          a shard of 0.8
     DATA/db/shard_db_v2/00014/type     its engine; leveldb where this file is missing
 """
@@ -77,6 +78,17 @@ class Storage(object):
         """Return whether each 0.7 shard is marked as migrated."""
         return {path_text(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
 
+    def record_verified(self):
+        # type: () -> None
+        """Note that the log confirms every marker, because it may be rotated away. Without write access, the log stays the only record."""
+        for path in self._shards(OLD):
+            if os.access(path, os.W_OK) and not os.path.lexists(_confirmation(path)):
+                os.close(os.open(_confirmation(path), os.O_CREAT | os.O_EXCL, 0o644))
+
+    def is_verified(self):
+        # type: () -> bool
+        return all(_is_marked(path) and os.path.isfile(_confirmation(path)) for path in self._shards(OLD))
+
     def new_shards(self):
         # type: () -> List[Dict[str, Any]]
         return [dict(_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
@@ -95,6 +107,11 @@ def _shard(path):
 def _is_marked(path):
     # type: (str) -> bool
     return _content(os.path.join(path, MARKER)) == DONE
+
+
+def _confirmation(path):
+    # type: (str) -> str
+    return os.path.join(path, "VERIFIED-{0:.3f}".format(os.path.getmtime(os.path.join(path, MARKER))))
 
 
 def _engine(path):

@@ -454,6 +454,16 @@ def test_series_that_would_be_left_behind_are_refused_or_skipped(setting, tmp_pa
     assert "fields for cpu" in str(setting.failure(skip_unmigratable=True))
 
 
+def test_a_verified_migration_outlasts_the_log_but_not_a_new_marker(setting):
+    setting.steps = [lambda: setting.folders.migrate("00003", "00002", "00001")]
+    assert setting.ensure()["changed"]
+    os.remove(setting.folders.log_file)
+    setting.folders.log([real.STARTED])
+    assert not setting.ensure()["changed"]
+    os.utime(os.path.join(setting.folders.path, "db", "shard_db", "00002", "MIGRATED"), (1, 1))
+    assert setting.failure().facts["reason"] == "log-missing"
+
+
 def test_the_migration_ends_when_its_points_are_written(setting, monkeypatch):
     answers = [False, False, True]
     monkeypatch.setattr(Client, "is_in_sync", lambda _self: answers.pop(0))
