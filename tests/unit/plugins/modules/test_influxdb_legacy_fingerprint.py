@@ -383,7 +383,7 @@ class RemoteShards(Transport):
     """A member of a 0.7 cluster. The members that own the shards get its queries without the time range."""
 
     def send(self, method, path, query=(), body=None, anonymous=False):
-        query = [(name, re.sub(r" where time.*?( limit \d+)?$", r"\1", value) if name == "q" else value) for name, value in query]
+        query = [(name, re.sub(r" where time.*?(?= limit |$)", "", value) if name == "q" else value) for name, value in query]
         response = super(RemoteShards, self).send(method, path, query, body, anonymous)
         return response._replace(text=re.sub(r'"serverIds": ?\[1\]', '"serverIds": [2, 3]', response.text))
 
