@@ -45,13 +45,11 @@ def damaged_replicas(nodes, shards, sleep, now):
     and any other difference is left to the operator.
     """
     lost = confirmed_losses(nodes, shards)
-    recent = [shard for shard in shards if parse_time(shard["end"]) > parse_time(now) - RECENT]
-    older = [shard for shard in shards if shard not in recent]
+    horizon = parse_time(now) - RECENT
     pairs = {
         (shard["id"], address): [Pair(shard["id"], other, address) for other in holders(shard) if other != address]
-        for shard in recent
-        for address in {address for _number, address in lost}.intersection(holders(shard))
-        if _was_emptied(address, shard["database"], older, [one for one in shards if (one["id"], address) in lost])
+        for address in {address for _number, address in lost}
+        for shard in _maybe_recreated(shards, address, lost, horizon)
     }
     found = Comparison(nodes, shards, sleep).run([pair for some in pairs.values() for pair in some])
     if found.unread:
@@ -59,8 +57,10 @@ def damaged_replicas(nodes, shards, sleep, now):
     return lost.union(replica for replica, some in pairs.items() if some and all(pair in found.lacks for pair in some))
 
 
-def _was_emptied(address, database, older, lost):
-    # type: (str, str, List[Found], List[Found]) -> bool
-    """Return whether a node has none of the older shards left, at all or of a database of which it has lost some."""
-    kept = {shard["database"] for shard in older if any(owner["address"] == address for owner in readable(shard))}
-    return not kept or (database not in kept and any(shard["database"] == database for shard in lost))
+def _maybe_recreated(shards, address, lost, horizon):
+    # type: (List[Found], str, Set[Tuple[int, str]], int) -> List[Found]
+    """Return a node's shards that end after horizon, if it has no older one left, at all or of a database of which it has lost some."""
+    own = [shard for shard in shards if address in holders(shard)]
+    kept = {shard["database"] for shard in own if readable(shard) and parse_time(shard["end"]) <= horizon}
+    emptied = {shard["database"] for shard in shards if (shard["id"], address) in lost} - kept
+    return [shard for shard in own if parse_time(shard["end"]) > horizon and (not kept or shard["database"] in emptied)]
