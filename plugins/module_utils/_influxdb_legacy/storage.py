@@ -57,14 +57,10 @@ class Storage(object):
         """Return whether the raft directory has any content."""
         return bool(list_dir(os.path.join(self._data, "raft")))
 
-    def has_shard_directory(self):
-        # type: () -> bool
-        return any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW))
-
     def require(self):
         # type: () -> None
         """Fail if this is not a data directory, which would otherwise look like one without shards."""
-        if not (self.has_shard_directory() or self.has_raft()):
+        if not (any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW)) or self.has_raft()):
             found = "There are no shards in {0}/db".format(path_text(self._data))
             raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
 
