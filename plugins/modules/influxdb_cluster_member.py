@@ -97,7 +97,8 @@ member:
   sample: {address: "data3:8088", http_address: "data3:8086", id: 6, kind: data, tcp_address: "data3:8088", version: null}
 reason:
   description:
-    - V(last-copy) means that the data node has the only replica of a shard.
+    - V(address) means that O(address) has no port, or the HTTP port of a data node.
+    - V(last-copy) means that the data node has the only replica of a shard that is on disk.
     - V(last-meta) means that it is the only meta node, V(meta-majority) that too few of the others respond.
     - V(node-not-joined) means that a listed data node does not know the cluster, and must be replaced.
     - V(member-silent) means that the member is down and O(force) was not set.

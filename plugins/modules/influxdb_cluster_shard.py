@@ -85,7 +85,7 @@ shard:
 reason:
   description:
     - V(no-shard) means an unknown id, V(no-source) that no replica is readable, V(shard-hot) that the shard is not cold.
-    - V(last-copy) means that there is no other replica, V(copy-differs) that the new replica differs from its source.
+    - V(last-copy) means that no other replica is on disk, V(copy-differs) that the new replica differs from its source.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).
   returned: failure

@@ -103,6 +103,37 @@ def test_the_only_complete_replica_is_not_removed(cluster, name, arguments):
     assert values(bad) == list(range(200))
 
 
+@pytest.mark.parametrize(("name", "arguments"), [("member", {"kind": "data"}), ("shard", {"shard": 1})])
+@pytest.mark.parametrize("pattern", ["db", "db/rp/1/*.tsm"])
+def test_a_replica_that_is_served_from_deleted_files_does_not_count(cluster, name, arguments, pattern):
+    good, bad = cluster.add_nodes(2)
+    create(cluster, 2)
+    write(cluster, range(100))
+    assert not call(cluster, name, True, address=address(good), state="absent", **arguments).get("warnings")
+    [deleted] = bad.data_dir.glob(pattern)
+    shutil.rmtree(deleted) if deleted.is_dir() else deleted.unlink()
+    assert values(bad) == list(range(100))
+    result = call(cluster, name, address=address(good), state="absent", **arguments)
+    assert (result.get("reason"), "files were deleted" in result.get("msg", "")) == ("last-copy", True)
+    bad.restart()
+    assert not call(cluster, "rebalance", compare=True, truncate=False).get("failed")
+    assert call(cluster, name, address=address(good), state="absent", **arguments)["changed"]
+    assert values(bad) == list(range(100))
+
+
+def test_a_damaged_replica_is_repaired_as_advised(cluster):
+    _good, bad = cluster.add_nodes(2)
+    create(cluster, 2)
+    write(cluster, range(100))
+    bad.stop()
+    next(bad.data_dir.glob("db/rp/1/*.tsm")).write_bytes(b"damaged")
+    bad.start()
+    assert "move the shard's directories" in call(cluster, "rebalance", truncate=False)["msg"]
+    replace_data(bad)
+    assert not call(cluster, "rebalance", compare=True, truncate=False).get("failed")
+    assert values(bad) == list(range(100))
+
+
 def test_a_rebalance_fails_until_the_replicas_are_repaired(cluster):
     nodes = diverge(cluster, 3)
     for _run in range(2):

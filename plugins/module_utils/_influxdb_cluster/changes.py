@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes, meta
@@ -58,7 +58,16 @@ class AdminMetaNode(meta.MetaNode):
     def copy_shard(self, shard, source, destination):
         # type: (int, str, str) -> None
         """Copy a shard between data nodes, and return when the copy has ended."""
-        self._change(["copy-shard", source, destination, str(shard)], "/copy-shard", src=source, dest=destination, shard=str(shard))
+        try:
+            self._change(["copy-shard", source, destination, str(shard)], "/copy-shard", src=source, dest=destination, shard=str(shard))
+        except FleetError as error:
+            if "opening shard previously failed" not in str(error):
+                raise
+            raise FleetError(
+                "The files of shard {0} on {1} are damaged. {2}".format(shard, destination, problem_of(error)),
+                remedy="stop that node, move the shard's directories in data and wal aside, start it and run again",
+                reason="server",
+            )
 
     def remove_shard(self, shard, source):
         # type: (int, str) -> None

@@ -13,11 +13,12 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import backup_service
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import LocalReader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical, is_open_cluster
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -63,6 +64,25 @@ class DataNodes(object):
         """Return the databases that a node knows."""
         return [row["name"] for row in connect(self._target(address)).query(u"SHOW DATABASES")]
 
+    def without_files(self, address, shards):
+        # type: (str, List[Found]) -> Optional[Set[int]]
+        """Return the ids of the shards that a node serves from deleted files, or None if its cluster port cannot be queried.
+
+        InfluxDB Enterprise documents no such request, and gets none.
+        """
+        if not is_open_cluster(self._members[address.lower()]["version"] or self.version(address) or ""):
+            return set()
+        return backup_service.BackupService(self._cluster_port(address)).without_files(shards)
+
+    def listens(self, address):
+        # type: (str) -> bool
+        """Return whether this host can connect to a node's cluster port."""
+        try:
+            backup_service.connect(self._cluster_port(address)).close()
+        except EnvironmentError:
+            return False
+        return True
+
     def with_sizes(self, shards):
         # type: (List[Found]) -> List[Found]
         """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None)."""
@@ -103,6 +123,10 @@ class DataNodes(object):
         auth = (to_bytes(target["username"]), to_bytes(target["password"] or "")) if target["username"] else None
         with session.new_session() as http, session.request_errors(url, "a data node"):
             return http.get(url + path, auth=auth, verify=session.verification(target), timeout=target["timeout"], allow_redirects=False)
+
+    def _cluster_port(self, address):
+        # type: (str) -> Found
+        return dict(self._target(address), port=int(address.rpartition(":")[2]))
 
     def _target(self, address):
         # type: (str) -> Found

@@ -43,21 +43,48 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
         return dict(_other_kind(leader, params), changed=False, member=member)
     leader.require_changeable()
     direct = data_nodes(params, leader.members())
+    if not member:
+        _require_cluster_address(params, direct)
     if params["kind"] == "meta":
         nodes += _query_unlisted(params, connect, leader.members(), nodes)
         _require_majority(status, nodes, member)
     if member and not params["force"]:
         _require_running(member, nodes, direct)
+    warnings = []  # type: List[str]
     if params["kind"] == "data" and member:
-        _require_dispensable(leader, direct, member["address"], params)
+        warnings = _require_dispensable(leader, direct, member["address"], params)
     elif params["kind"] == "data":
         warnings = _require_empty(direct, params["address"], params["force"], check_mode)
-        if warnings:
-            return {"changed": True, "member": None, "warnings": warnings}
+    if check_mode and not member and not warnings:
+        warnings = _address_warnings(params, connect, direct)
     change = _change(leader, member, params, nodes, connect)
-    if check_mode:
-        return {"changed": True, "member": None}
-    return {"changed": True, "member": _confirm(params, connect, member, _attempted(change), sleep)}
+    member = None if check_mode else _confirm(params, connect, member, _attempted(change), sleep)
+    return {"changed": True, "member": member, "warnings": warnings}
+
+
+def _require_cluster_address(params, nodes):
+    # type: (Found, Any) -> None
+    """The meta nodes report these mistakes as "max message size exceeded", if at all."""
+    host, _colon, port = params["address"].rpartition(":")
+    if not (host and port.isdigit()) or (params["kind"] == "data" and nodes.url(params["address"]).endswith(":" + port)):
+        raise FleetError(
+            "address is {0}".format(params["address"]),
+            "HOST:PORT with the bind-address of a data node (8088, not its HTTP port) or the HTTP port of a meta node (8091)",
+            "correct address",
+            reason="address",
+        )
+
+
+def _address_warnings(params, connect, nodes):
+    # type: (Found, Callable[[Found], Any], Any) -> List[str]
+    """Predict whether the leader can reach a joining node. A firewall may tell it from this host, so this only warns."""
+    if params["kind"] == "data":
+        responds = nodes.listens(params["address"])
+    else:
+        target = meta_target(params, params)
+        responds = connection.query_server(target, connect(target).status)["reached"]
+    words = "No {kind} node responds to this host at {address}. Check mode assumes that the meta nodes will reach it"
+    return [] if responds else [words.format(**params)]
 
 
 def _confirm(params, connect, member, failure, sleep):
@@ -218,16 +245,16 @@ def _require_running(member, meta_nodes, nodes):
 
 
 def _require_dispensable(leader, nodes, address, params):
-    # type: (Any, Any, str, Found) -> None
-    """Refuse to remove a data node that alone holds some values, in a shard or in its hinted handoff queues."""
+    # type: (Any, Any, str, Found) -> List[str]
+    """Refuse to remove a data node that alone holds some values, in a shard or in its hinted handoff queues. Returns warnings."""
     shards = [shard for shard in leader.shards() if shard["database"] != INTERNAL]
     owned = [shard["id"] for shard in shards if any(owner["address"] == address for owner in shard["owners"])]
-    require_redundant(leader, nodes, address, owned, params["accept"], params["force"])
+    warnings = require_redundant(leader, nodes, address, owned, params["accept"], params["force"])
     try:
         queues = read_queues(nodes.reader(address).client)["queues"]
     except FleetError:
         if params["force"] or ACCEPT_PARTIAL in params["accept"]:
-            return
+            return warnings
         raise
     if any(queues.values()):
         raise FleetError(
@@ -235,3 +262,4 @@ def _require_dispensable(leader, nodes, address, params):
             remedy="take it out of the load balancers, and wait until they are empty (influxdb_hinted_handoff_info)",
             reason="handoff-waiting",
         )
+    return warnings

@@ -79,6 +79,7 @@ class Rebalance(object):
         self._bytes = {"done": 0, "left": 0}
         self._failed_copies = Counter()  # type: Counter[int]
         self._damaged = None  # type: Any
+        self._warnings = set()  # type: Set[str]
         self._room = dict(params["room"] or {})
 
     def run(self, check_mode):
@@ -111,6 +112,7 @@ class Rebalance(object):
             "without_room": [shard["id"] for shard in placement.without_room],
             "unread": _unread(cluster["shards"]),
             "data_nodes": placement.held,
+            "warnings": sorted(self._warnings),
             "comparison": self._verify(cluster) if self._params["compare"] and not check_mode else None,
         }
 
@@ -217,7 +219,7 @@ class Rebalance(object):
         # type: (Any, Any, str, List[int]) -> None
         """Remove a node's replicas of the planned shards, unless somebody else has removed them or all others meanwhile."""
         numbers = [one["id"] for one in leader.shards() if one["id"] in planned and copy_of(one, address) and len(one["owners"]) > 1]
-        require_redundant(leader, nodes, address, numbers)
+        self._warnings.update(require_redundant(leader, nodes, address, numbers))
         for number in numbers:
             remove_replica(leader, number, address)
             self._damaged.discard((number, address))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The rule for removing a replica or a data node: another replica was read, and it has every value."""
+"""The rule for removing a replica or a data node: another replica was read, has every value, and is on disk."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,22 +15,26 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
     Comparison,
     Pair,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import holders, lost
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import holders, lost, readable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
 try:
-    from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
+UNASKED = (
+    "The cluster port of {0} cannot be queried from this host, so the remaining replicas were not checked for deleted files. "
+    "To check them, delegate to a member of the cluster"
+)
 
 
 def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
-    # type: (Any, Any, str, List[int], Sequence[str], bool) -> None
-    """Fail unless a node's replicas of the shards with these ids can be removed without loss.
+    # type: (Any, Any, str, List[int], Sequence[str], bool) -> List[str]
+    """Fail unless a node's replicas of the shards with these ids can be removed without loss. Returns warnings.
 
     gone: the user says that the node is down permanently. If the meta nodes cannot read it either, only the other replicas are read.
     """
@@ -39,13 +43,15 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
     _refuse_last(address, [shard for shard in leaving if holders(shard) == [address]])
     pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
     found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
+    deleted, unasked = _without_files(nodes, address, leaving)
     # The comparison may have taken hours.
     for shard in nodes.with_sizes(leader.shards()):
         if shard["id"] in pairs:
             remaining = [pair for pair in pairs[shard["id"]] if pair.other in _others(shard, address)]
             _refuse_last(address, [] if remaining else [shard])
             is_gone = gone and address in lost(shard)
-            _require_complete(found, remaining, accept, is_gone)
+            _require_complete(found, _on_disk(remaining, deleted), accept, is_gone)
+    return [UNASKED.format(name_list(unasked))] if unasked else []
 
 
 def remove_replica(leader, number, address):
@@ -59,6 +65,32 @@ def remove_replica(leader, number, address):
 def _others(shard, address):
     # type: (Found, str) -> List[str]
     return [other for other in holders(shard) if other != address]
+
+
+def _without_files(nodes, address, shards):
+    # type: (Any, str, List[Found]) -> Tuple[Set[Tuple[int, str]], List[str]]
+    """Return shard id and address of the other replicas that are served from deleted files, and the nodes that cannot tell."""
+    held = {}  # type: Dict[str, List[Found]]
+    for shard in shards:
+        for other in {owner["address"] for owner in readable(shard)} - {address}:
+            held.setdefault(other, []).append(shard)
+    found = {other: nodes.without_files(other, held[other]) for other in held}
+    return {(number, other) for other in found for number in found[other] or ()}, sorted(one for one in found if found[one] is None)
+
+
+def _on_disk(pairs, deleted):
+    # type: (List[Pair], Set[Tuple[int, str]]) -> List[Pair]
+    """Return the pairs whose other replica would survive a restart. Fail if there is none."""
+    number, address, first = pairs[0]
+    kept = [pair for pair in pairs if (number, pair.other) not in deleted]
+    if not kept:
+        raise FleetError(
+            "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(first, number),
+            "a replica on disk besides that of {0}".format(address),
+            "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(first),
+            reason="last-copy",
+        )
+    return kept
 
 
 def _refuse_last(address, shards):

@@ -39,8 +39,9 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
     if wanted == (own is not None):
         return {"changed": False, "shard": shard}
     leader.require_changeable()
+    warnings = []  # type: List[str]
     if own:
-        require_redundant(leader, nodes, own["address"], [shard["id"]], params["accept"])
+        warnings = require_redundant(leader, nodes, own["address"], [shard["id"]], params["accept"])
         if not check_mode:
             remove_replica(leader, shard["id"], own["address"])
     else:
@@ -50,7 +51,7 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
             why = reject_bad_copy(leader, nodes, nodes.with_sizes(leader.shards()), (shard["id"], source, params["address"]))
             if why:
                 raise FleetError(why, "a replica equal to its source", "run again", reason="copy-differs")
-    return {"changed": True, "shard": _find(leader.shards(), params["shard"])}
+    return {"changed": True, "shard": _find(leader.shards(), params["shard"]), "warnings": warnings}
 
 
 def reject_bad_copy(leader, nodes, shards, copy):

@@ -14,11 +14,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 class Nodes(object):
     """Stands in for the class DataNodes and for its instance.
 
-    held: the databases of a node's shards. values: by address, the values of the one series. down: addresses.
+    held: the databases of a node's shards. values: by address, the values of the one series. down, deleted: addresses.
     """
 
-    def __init__(self, held=(), values=None, down=(), versions=None, queued=0, joined=True):
-        self.joined = joined
+    def __init__(self, held=(), values=None, down=(), versions=None, queued=0, joined=True, deleted=()):
+        self.joined, self.deleted = joined, deleted
         self.held, self.values, self.down, self.versions, self.queued = held, values or {}, down, versions or {}, queued
 
     def __call__(self, _params, _members):
@@ -41,6 +41,12 @@ class Nodes(object):
     def databases(self, address):
         self._connect(address)
         return ["metrics"] if self.joined else []
+
+    def without_files(self, address, shards):
+        return None if self.deleted is None else {shard["id"] for shard in shards if address in self.deleted}
+
+    def listens(self, address):
+        return address.endswith(":8088")
 
     def with_sizes(self, shards):
         return shards

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
 META = {"id": 1, "kind": "meta", "address": "meta1:8091", "tcp_address": "meta1:8089", "version": "1.8.11-c1.2.0"}
 DATA = {"id": 2, "kind": "data", "address": "data1:8088", "tcp_address": "data1:8088", "version": "1.8.11-c1.2.0"}
 OWN, OTHER = {"address": "data1:8088", "error": None}, {"address": "data2:8088", "error": None}
+THIRD = dict(OTHER, address="data3:8088")
 WEEK = {"start": "2026-12-07T00:00:00Z", "end": "2026-12-14T00:00:00Z", "truncated": None}
 SHARED = dict(WEEK, id=1, group=1, database="metrics", retention_policy="two", owners=[OWN, OTHER])
 ALONE = dict(SHARED, id=2, group=2, retention_policy="one", owners=[OWN])
@@ -111,7 +112,7 @@ def test_a_failure_is_reported():
 
 
 def test_a_removal_that_failed_may_have_removed_the_member():
-    assert change(Leader([META, DATA], fails=DOWN), state="absent")[0] == {"changed": True, "member": None}
+    assert change(Leader([META, DATA], fails=DOWN), state="absent")[0] == {"changed": True, "member": None, "warnings": []}
 
 
 def test_the_last_replica_of_a_shard_keeps_a_data_node():
@@ -195,7 +196,7 @@ def test_the_address_of_the_other_kind_of_member_is_warned_of():
 
 def test_check_mode_changes_nothing():
     for leader, state in ((Leader([META]), "present"), (Leader([META, DATA]), "absent")):
-        assert change(leader, check_mode=True, state=state)[0] == {"changed": True, "member": None}
+        assert change(leader, check_mode=True, state=state)[0] == {"changed": True, "member": None, "warnings": []}
         assert leader.asked == []
 
 
@@ -218,6 +219,10 @@ def lost(owner):
         ([lost(OWN), lost(OTHER)], Nodes(values={"data1:8088": [1]}), {}, "replica-differs"),
         ([lost(OWN), lost(OTHER)], Nodes(), {}, None),
         ([OWN, OTHER], Nodes(queued=9), {}, "handoff-waiting"),
+        ([OWN, OTHER], Nodes(deleted=["data2:8088"]), {"force": True, "accept": ["replica-differs"]}, "last-copy"),
+        ([OWN, OTHER], Nodes(deleted=["data1:8088"]), {}, None),
+        ([OWN, OTHER, THIRD], Nodes(deleted=["data2:8088"]), {}, None),
+        ([OWN, OTHER, THIRD], Nodes(deleted=["data2:8088"], values={"data1:8088": [1], "data2:8088": [1]}), {}, "replica-differs"),
     ],
 )
 def test_removal_needs_a_complete_replica(owners, nodes, options, reason):
@@ -228,6 +233,25 @@ def test_removal_needs_a_complete_replica(owners, nodes, options, reason):
     except FleetError as error:
         refusal = error.facts["reason"]
     assert (refusal, len(leader.asked)) == (reason, 0 if reason else 1)
+
+
+def test_a_removal_warns_if_the_files_of_the_other_replica_cannot_be_checked():
+    found = change(Leader([META, DATA], [SHARED]), nodes=Nodes(deleted=None), state="absent")[0]
+    assert found["changed"] and "data2:8088 cannot be queried" in found["warnings"][0]
+
+
+@pytest.mark.parametrize("kind, address", [("data", "data1:8086"), ("data", "data1"), ("meta", "meta2"), ("meta", "meta2:http")])
+def test_an_address_without_the_cluster_port_is_refused(kind, address):
+    with pytest.raises(FleetError, match="correct address"):
+        change(Leader([META]), True, kind=kind, address=address)
+
+
+def test_check_mode_warns_of_a_joining_node_that_does_not_respond():
+    assert "No data node responds" in change(Leader([META]), True, address="data1:8089")[0]["warnings"][0]
+    cluster = MetaNodes("u")
+    cluster._status = lambda host: MetaNodes("udu")._status(host) if host != "meta1" else MetaNodes("u")._status(host)
+    assert "No meta node responds" in change(cluster, True, kind="meta", address="meta2:8091")[0]["warnings"][0]
+    assert change(cluster, True, kind="meta", address="meta3:8091")[0]["warnings"] == []
 
 
 def test_a_running_node_that_gossip_forgot_needs_no_force():
