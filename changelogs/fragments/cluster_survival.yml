@@ -13,10 +13,12 @@ minor_changes:
     before the upgrade, and changes nothing after it.
   - influxdb_shard_space - warns of shadowed spaces, a missing catch-all, different shard durations and a retention that expires shards.
     A space that would hide all data of another needs ``force``.
-  - influxdb_migrate_data - refuses series that 0.8 would skip, unless ``skip_unmigratable`` is set.
+  - influxdb_migrate_data - refuses series that 0.8 would skip, unless ``skip_unmigratable`` is set, and warns of a limited retention.
 security_fixes:
   - influxdb_to_enterprise - a user of the cluster no longer gains the grants of its namesake on the server unnoticed (``user-exists``).
 bugfixes:
+  - influxdb_cluster_member, influxdb_cluster_shard, influxdb_cluster_rebalance - a replica that a running node serves from deleted files no longer
+    allows the removal of the other one.
   - influxdb_legacy - the writes that 0.7 had acknowledged but not yet applied at its stop are no longer lost.
   - influxdb_legacy - a correct migration of a 0.7 cluster no longer fails the verification.
   - influxdb_migrate_data - errors that clients cause during the migration no longer fail it.

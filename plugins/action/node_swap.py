@@ -11,6 +11,7 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
@@ -91,6 +92,7 @@ class ActionModule(FollowingAction):
             timeout=float(self._number("timeout", TIMEOUT)),
             reconnect_timeout=float(self._number("reconnect_timeout", RECONNECT_TIMEOUT)),
         )
+        follower.shows_downtime = boolean(self._task.args.get("serving", True), strict=False)
         result.update(follower.follow())
         return result
 
@@ -105,6 +107,8 @@ class Follower(Reconnecting):
     """
 
     disconnect_note = "a swap that has begun continues by itself"
+    shows_downtime = True
+    """False if the service was down before the swap, which then knows only a part of the downtime."""
 
     def __init__(
         self,
@@ -149,7 +153,7 @@ class Follower(Reconnecting):
     def _end(self, result: Answer) -> Answer:
         outcome = result.get("outcome", "")
         if outcome in OUTCOMES:
-            downtime = result.get("downtime")
+            downtime = result.get("downtime") if self.shows_downtime else None
             self.say(OUTCOMES[outcome] + (f", it was down for {downtime:.2f} s" if downtime else ""))
         return dict(result, disconnected=round(self.disconnected, 1))
 

@@ -17,6 +17,7 @@ description:
   - Runs C(influxd backup) against the running server. Each attempt gets a new directory below O(dest).
   - The backup must be fully readable, and list every shard in O(data_dir) and O(wal_dir) except those of C(_internal). If a shard were
     missing, the new version would reuse its id for other data. It must also match O(expect) and O(shards), if they are given.
+    On a node without shards, only O(expect) shows that O(host) is the right server.
   - If F(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and F(verified.json) in O(dest)
     names the verified one.
   - A verified backup is reused while F(raft.db) is unchanged.

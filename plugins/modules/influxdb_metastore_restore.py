@@ -106,6 +106,13 @@ seconds:
   description: Duration in seconds.
   returned: success
   type: float
+reason:
+  description:
+    - V(running) means that influxd uses O(meta_dir).
+    - V(no-backup) means that O(backup) has no verified backup.
+    - V(metastore-stale) means that F(raft.db) changed after the backup.
+  returned: these failures
+  type: str
 """
 
 import time

@@ -164,7 +164,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.c
     parse_version,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import VALUES, ShardSpace
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
+    DEFAULTS,
+    VALUES,
+    ShardSpace,
+    require_valid,
+)
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -188,12 +193,14 @@ OPTIONS = dict(
 def change(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     client = connect(params)
+    values = {name: params[name] for name in VALUES if params[name] is not None}
     if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == (0, 7):
+        require_valid(client, [dict(dict(DEFAULTS, regex=""), database=database, **values) for database in params["database"]])
         return {"changed": True, "before": [], "spaces": [], "warnings": [STILL_0_7]}
     space = ShardSpace(client, params["database"], params["name"])
     if params["state"] == "absent":
         return space.absent(params["force"], check_mode)
-    return space.present({name: params[name] for name in VALUES if params[name] is not None}, check_mode, params["force"])
+    return space.present(values, check_mode, params["force"])
 
 
 def main():

@@ -128,6 +128,7 @@ class Migration(object):
         version = self._client.version()
         self._storage.require()
         if check_mode and parse_version(version)[:2] == (0, 7):
+            self._refuse_raft()
             self._refuse_names()
             return dict(self._result(True), warnings=[STILL_0_7])
         if parse_version(version) > parse_version(VERSIONS[-1]) and not self._unmarked():
@@ -150,7 +151,14 @@ class Migration(object):
             self._verify()
             self._await_writes()
             self._storage.record_verified()
-        return self._result(due)
+        return dict(self._result(due), warnings=self._expiring())
+
+    def _expiring(self):
+        # type: () -> List[str]
+        """0.7 kept everything. A limited retention may be intended, so it only warns."""
+        words = u"The shard space {name} of {database} keeps data for {retentionPolicy}: older points are deleted after their migration"
+        spaces = self._client.spaces() if self._marks else []
+        return [to_native(words.format(**space)) for space in spaces if space["retentionPolicy"] not in ("", "inf")]
 
     def start(self):
         # type: () -> None

@@ -148,13 +148,15 @@ class ShardSpace(object):
         after = {database: self._wanted(database, before.get(database), values) for database in self._databases}
         differing = [database for database in self._databases if after[database] is not before.get(database)]
         if differing:
-            self._refuse([after[database] for database in differing])
+            require_valid(self._client, [after[database] for database in differing])
         if any(database in before for database in differing):
             self._refuse_change()
         found = self._findings(after) if differing else []
         if not force:
             self._refuse_hiding(found)
-        expiring = self._expiring([after[database] for database in differing if database in before])
+        warnings = self._expiring([after[database] for database in differing if database in before])
+        words = "The shard space {0} hides the existing points that it matches in the space {1}"
+        warnings += [words.format(self._of(database), to_native(name)) for database, name in self._shadowed(found, "overlap", "unknown")]
         if differing and not check_mode:
             for database in differing:
                 send = self._client.change_space if database in before else self._client.create_space
@@ -162,7 +164,7 @@ class ShardSpace(object):
             after = self._seen(after)
         # In check mode, the server does not show the catch-all of an earlier task.
         serious = [one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")]
-        return dict(self._result(before, after), warnings=expiring + sorted({"Shard spaces: " + one["text"] for one in serious}))
+        return dict(self._result(before, after), warnings=warnings + sorted({"Shard spaces: " + one["text"] for one in serious}))
 
     def _expiring(self, spaces):
         # type: (List[Dict[str, Any]]) -> List[str]
@@ -234,36 +236,6 @@ class ShardSpace(object):
 
     # Refusals
 
-    def _refuse(self, spaces):
-        # type: (List[Dict[str, Any]]) -> None
-        """Reject values that the server would misread or reject with an unclear error."""
-        present = self._client.databases()
-        for space in spaces:
-            _refuse_unknown(present, space["database"])
-            check_regex(space["regex"])
-            retention(space["retention_policy"])
-            shard_duration(space["shard_duration"])
-            for name in ("replication_factor", "split"):
-                if space[name] < 1:
-                    raise FleetError(
-                        "{0} is {1}, which the server treats as 1".format(name, space[name]),
-                        "1 or more",
-                        "correct it",
-                        reason=name.replace("_", "-"),
-                    )
-        self._refuse_replicas(max(space["replication_factor"] for space in spaces))
-
-    def _refuse_replicas(self, wanted):
-        # type: (int) -> None
-        servers = len(self._client.servers()) if wanted > 1 else 1
-        if wanted > servers:
-            raise FleetError(
-                "replication_factor is {0}, and the cluster has {1}".format(wanted, plural(servers, "server")),
-                "no more replicas than servers",
-                "lower it, or bring the other servers into the cluster first",
-                reason="replication-factor",
-            )
-
     def _refuse_change(self):
         # type: () -> None
         if parse_version(self._version) < CHANGES_SPACES:
@@ -275,11 +247,15 @@ class ShardSpace(object):
                 version=self._version,
             )
 
+    def _shadowed(self, found, *kinds):
+        # type: (List[Dict[str, Any]], str) -> List[Tuple[str, str]]
+        """Return database and name of the spaces with data that this one comes before. Queries read a series from its first space only."""
+        hidden = {(one["database"], one["space"]) for one in found if one["kind"] in kinds and one["by"] == self._name}
+        return sorted(hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())})
+
     def _refuse_hiding(self, found):
         # type: (List[Dict[str, Any]]) -> None
-        """Queries read a series only from the first space that matches it."""
-        hidden = {(one["database"], one["space"]) for one in found if one["kind"] == "unreachable" and one["by"] == self._name}
-        holding = sorted(hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())})
+        holding = self._shadowed(found, "unreachable")
         if holding:
             raise FleetError(
                 "The shard space {0} would hide all data of the space {1}".format(self._of(holding[0][0]), to_native(holding[0][1])),
@@ -299,6 +275,34 @@ class ShardSpace(object):
                 reason="data",
                 shards=shards,
             )
+
+
+def require_valid(client, spaces):
+    # type: (Any, List[Dict[str, Any]]) -> None
+    """Reject values that the server would misread or reject with an unclear error. 0.7 can be asked too."""
+    present = client.databases()
+    for space in spaces:
+        _refuse_unknown(present, space["database"])
+        check_regex(space["regex"])
+        retention(space["retention_policy"])
+        shard_duration(space["shard_duration"])
+        for name in ("replication_factor", "split"):
+            if space[name] < 1:
+                raise FleetError(
+                    "{0} is {1}, which the server treats as 1".format(name, space[name]),
+                    "1 or more",
+                    "correct it",
+                    reason=name.replace("_", "-"),
+                )
+    wanted = max([1] + [space["replication_factor"] for space in spaces])
+    servers = len(client.servers()) if wanted > 1 else 1
+    if wanted > servers:
+        raise FleetError(
+            "replication_factor is {0}, and the cluster has {1}".format(wanted, plural(servers, "server")),
+            "no more replicas than servers",
+            "lower it, or bring the other servers into the cluster first",
+            reason="replication-factor",
+        )
 
 
 def _shown(space):

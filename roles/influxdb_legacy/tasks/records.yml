@@ -6,9 +6,10 @@
     recurse: true
     depth: 2
   register: __influxdb_legacy_proofs
+  when: influxdb_legacy_node.state.exists or influxdb_legacy_cleanup | bool
 
 - name: Read each verification record
   ansible.builtin.slurp:
     src: "{{ item }}"
-  loop: "{{ __influxdb_legacy_proofs.files | map(attribute='path') }}"
+  loop: "{{ __influxdb_legacy_proofs.files | default([]) | map(attribute='path') }}"
   register: __influxdb_legacy_records

@@ -74,6 +74,14 @@ def test_every_step_has_a_label() -> None:
     assert set(STEPS) == forward | {"undo_" + name for name in back}
 
 
+def test_a_part_of_the_downtime_is_not_shown() -> None:
+    node = Node([DONE])
+    follower = node.follower()
+    follower.shows_downtime = False
+    follower.follow()
+    assert node.said == ["the new version serves"]
+
+
 def test_a_line_only_when_the_step_changes() -> None:
     node = Node([RUNNING, RUNNING, dict(RUNNING, step="ready"), DONE])
     assert node.follower().follow() == dict(DONE, disconnected=0.0)

@@ -240,7 +240,16 @@ def test_a_mistyped_name_does_not_hide_the_data(running):
     assert running.node.changes() == [] and change(running, name="short_trem", regex="/.*/", force=True)["changed"]
 
 
+def test_a_space_that_hides_a_part_of_the_data_is_warned_of(running):
+    assert not any("hides" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"])
+    running.node.shards = [dict(SHARD, spaceName="short_term")]
+    assert any("hides the existing points" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"])
+
+
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):
     running.node.release = "0.7.3"
     assert change(running, True, regex="/.*/")["changed"]
     assert failure(running, regex="/.*/").facts["reason"] == "release"
+    for mistake in ({"database": ["metrcs"]}, {"retention_policy": "30"}, {"password": "wrong"}):
+        with pytest.raises(FleetError):
+            change(running, True, **mistake)

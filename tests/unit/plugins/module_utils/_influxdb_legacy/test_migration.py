@@ -205,6 +205,20 @@ def test_a_whole_playbook_passes_check_mode_before_and_is_unchanged_after(settin
     assert (setting.ensure()["changed"], setting.node.changes()) == (False, [])
 
 
+@pytest.mark.parametrize("mistake", [{"password": "wrong"}, {"databases": ["tset"]}])
+def test_check_mode_finds_a_typing_error_while_0_7_runs(setting, mistake):
+    setting.node.release = "0.7.3"
+    assert setting.failure(check_mode=True, **mistake).facts["reason"] in ("credentials", "raft-missing")
+
+
+def test_a_space_that_expires_migrated_points_is_warned_of(setting):
+    space = {"database": "test", "name": "week", "retentionPolicy": "7d"}
+    setting.node.spaces = [space, dict(space, name="all", retentionPolicy="inf")]
+    assert [text.partition(":")[0] for text in setting.ensure(check_mode=True)["warnings"]] == [
+        "The shard space week of test keeps data for 7d"
+    ]
+
+
 @pytest.mark.parametrize("option", ["data_dir", "log_file", "databases"])
 def test_a_typing_error_gets_no_destructive_advice(setting, tmp_path, option):
     prove(setting, "00003")
