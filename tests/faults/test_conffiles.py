@@ -15,18 +15,15 @@ BAD = {
     "deb": {"file": str(packages() / "bad" / "influxdb_1.4.3_amd64.deb")},
     "rpm": {"file": str(packages() / "bad" / "influxdb-1.4.3.x86_64.rpm")},
 }
-RECORD = {"influx1": "dpkg-query -W -f '${Conffiles}' influxdb", "influx2": "rpm -q --dump influxdb"}
 UPDATE = {
-    "influx1": ("dpkg -i", "influxdb_1.3.9_amd64.deb"),
+    "influx1": ("dpkg --force-confold -i", "influxdb_1.3.9_amd64.deb"),
     "influx2": ("rpm -U --replacepkgs", "influxdb-1.3.9.x86_64.rpm"),
 }
 
 
 def states(pair: Fleet) -> list[str]:
-    """Return each node's configuration files and the package manager's record of them."""
-    return [
-        pair.sh(node, f"sha256sum /etc/influxdb/* /etc/logrotate.d/influx*; {query}") for node, query in RECORD.items()
-    ]
+    """Return each node's configuration files, without those that an update puts beside them."""
+    return [pair.sh(node, f"sha256sum {CONFIG} /etc/logrotate.d/influxdb") for node in pair.hosts]
 
 
 def update(pair: Fleet) -> None:

@@ -128,14 +128,6 @@ class NoConffiles(Conffiles):
         # type: (str) -> bool
         return False
 
-    def record(self, name):
-        # type: (str) -> None
-        """There is no record to save."""
-
-    def mark_deleted(self, name, paths):
-        # type: (str, List[str]) -> None
-        """There is no record to change."""
-
 
 def _write_substitute(location, target):
     # type: (str, str) -> None

@@ -100,6 +100,14 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
     )
 
 
+def rebuild(name, dest, manager, records):
+    # type: (str, str, str, Any) -> Dict[str, Any]
+    """Stage an installed package anew. manager: dpkg or rpm; records: its Conffiles."""
+    packages = (Rpms if manager == "rpm" else Debs)(records.run, records.root)  # type: Any
+    found = packages.installed(name)
+    return take(Installed(packages), Wanted(name, found["version"], found["arch"], None), dest, packages)
+
+
 def _swap_is_unfinished(dest):
     # type: (str) -> bool
     """An unfinished swap has recorded the digests of the staged packages, so they must not be replaced."""

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preserves configuration files, and the package manager's record of which are edited, across the installations of a swap.
+"""Preserves configuration files across the installations of a swap.
 
-    conffiles/saved.json    by package: its version, record and configuration files before any change; absent in swaps of earlier versions
+    conffiles/saved.json    by package: its version and configuration files before any change; absent in swaps of earlier versions
     conffiles/NAME-N        copies of those files
     conffiles/pending.json  an installation has begun, and its effects on them are not corrected yet
 """
@@ -17,11 +17,12 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import PADDING, has_digest, read_bytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE, Installed
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -44,7 +45,7 @@ class ConffileGuard(object):
 
     def save(self, names):
         # type: (List[str]) -> None
-        """Copy the configuration files and their records."""
+        """Copy the configuration files."""
         tools.remove_entry(self._directory)
         make_dir(self._directory)
         saved = {name: self._save_package(name) for name in self._intact(names)}
@@ -53,13 +54,19 @@ class ConffileGuard(object):
 
     def begin(self, names):
         # type: (List[str]) -> None
-        """Prepare for an installation or removal, which would discard the edited files of a tainted record."""
+        """Prepare for an installation or removal, which discards the edited files of a tainted record."""
         self._begun = True
-        for name in self._intact(names):
-            self._repair(name)
         if not self.is_pending():
-            make_dir(self._directory)
-            write_json(self._pending, {name: self._deleted(name) for name in self._intact(names)}, durable=True)
+            if not os.path.exists(self._saved):
+                self.save(names)
+            write_json(self._pending, {name: [] for name in names}, durable=True)
+
+    def protect(self, names, install):
+        # type: (List[str], Callable[[List[str]], Any]) -> None
+        """After the installation of a package that taints the record, rebuild it and install that instead."""
+        for name in self._intact(names):
+            if self._records.unprotected(name, self._stage):
+                install([staging.rebuild(name, self._stage, self._packages.program, self._records)["path"]])
 
     def is_pending(self):
         # type: () -> bool
@@ -67,19 +74,14 @@ class ConffileGuard(object):
 
     def finish(self, names, rollback):
         # type: (List[str], bool) -> None
-        """Restore the user's files where the package manager installed its own; after a rollback, restore the records too."""
+        """Restore the user's files where the package manager installed its own."""
         if not (self._begun or self.is_pending()):
             return
-        saved, deleted = read_json(self._saved), read_json(self._pending)
+        saved = read_json(self._saved)
         for name in self._intact(names):
             before = saved.get(name, {})
             same_version = rollback and self._packages.installed(name) == Installed(before.get("version"), True)
             self._restore_files(name, [one for one in before.get("files", []) if same_version or one["edited"]])
-            if same_version and before["record"]:
-                self._records.restore(name, before["record"])
-            self._repair(name)
-            if rollback and not before:
-                self._records.mark_deleted(name, deleted.get(name, []))
         tools.remove_file(self._pending)
         self._begun = False
 
@@ -87,15 +89,6 @@ class ConffileGuard(object):
         # type: (List[str]) -> List[str]
         states = [(name, self._packages.installed(name)) for name in names]
         return [name for name, state in states if state.version and state.intact]
-
-    def _deleted(self, name):
-        # type: (str) -> List[str]
-        return [one.path for one in self._records.listed(name) if not os.path.lexists(one.location)]
-
-    def _repair(self, name):
-        # type: (str) -> None
-        if self._records.is_tainted(name):
-            self._records.mark_edited(name, [one.path for one in self._records.suspects(name, self._stage)])
 
     def _save_package(self, name):
         # type: (str) -> Dict[str, Any]
@@ -106,8 +99,7 @@ class ConffileGuard(object):
             if copy:
                 tools.copy_entry(one.location, os.path.join(self._directory, copy))
             files.append({"path": one.path, "copy": copy, "edited": one in edited, "leftovers": _leftovers(one.location)})
-        record = None if self._records.is_tainted(name) else self._records.record(name)
-        return {"version": self._packages.installed(name).version, "record": record, "files": files}
+        return {"version": self._packages.installed(name).version, "files": files}
 
     def _restore_files(self, name, entries):
         # type: (str, List[Dict[str, Any]]) -> None

@@ -180,6 +180,7 @@ class Rollback(object):
                     self.context.install(paths)
             except FleetError as error:
                 self._installation_failed(error)
+            self._guard_conffiles(functools.partial(self.context.conffiles.protect, install=self.context.install))
         self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
         return self.copies.tidy() or bool(paths)
 
@@ -209,7 +210,7 @@ class Rollback(object):
         try:
             action(self.context.package_names())
         except (FleetError, EnvironmentError) as error:
-            self.journal.note("could not restore which configuration files are edited; check them before an update: {0}".format(error))
+            self.journal.note("could not preserve the edited configuration files; check them before an update: {0}".format(error))
 
     def service(self):
         # type: () -> Optional[bool]

@@ -65,7 +65,7 @@ class Dpkg(PackageManager):
     def conffiles(self, root=""):
         # type: (str) -> DebConffiles
         """Return dpkg's records of configuration files."""
-        return DebConffiles(self._run, root, self._sleep)
+        return DebConffiles(self._run, root)
 
     def fields(self, path):
         # type: (str) -> Fields

@@ -19,7 +19,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import deb_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles, listed_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import (
+    REBUILT,
+    DebConffiles,
+    listed_files,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
 
 try:
@@ -31,7 +35,8 @@ KIB = 1024
 CACHE = "/var/cache/apt/archives"
 RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
 """The relationship fields that can prevent an installation."""
-LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited")
+LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited", REBUILT)
+REBUILT_FIELD = REBUILT + ": dbfleet.upgrade\n"
 # At most four short attempts, so that unreachable repositories fail quickly.
 APT = ["-q", "-o", "Acquire::Retries=1", "-o", "Acquire::http::Timeout=20", "-o", "Acquire::https::Timeout=20"]
 
@@ -186,11 +191,10 @@ class Debs(object):
         os.chmod(directory, 0o755)
         for path in self._control_files(name):
             shutil.copy2(self.root + path, os.path.join(directory, path.rpartition(".")[2]))
-        _write(os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out))
+        _write(os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out) + REBUILT_FIELD)
         kept = [path for path in self._conffiles(name) if path in present]
         if kept:
             _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in kept))
-            self.conffiles.backdate(name, os.path.join(directory, "conffiles"))
 
 
 def _lines(path):

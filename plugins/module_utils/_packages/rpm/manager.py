@@ -15,6 +15,7 @@ import hashlib
 import io
 import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import RPM_VERSION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
     Fields,
@@ -22,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_
     PackageManager,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import WritableRpmConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
 
 try:
     from typing import List  # noqa: F401 (read by type comments)
@@ -31,9 +32,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 # --oldpackage: for a rollback. --replacepkgs: repeats an interrupted installation.
 # --nodeps: node_install_info has checked them, and a distribution-specific name would block a rollback.
-# --nodigest, --nosignature: the SHA-256 is already verified, and new systems reject the digests of old packages.
-INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps", "--nodigest", "--nosignature"]
-REGISTER = INSTALL + ["--justdb", "--noscripts", "--notriggers", "--replacefiles", "--ignoresize"]
+INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps"]
+UNSIGNED = ["--nodigest", "--nosignature"]
+"""Only for a package that was rebuilt on this node. The caller has verified its SHA-256."""
 RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
 FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
 """rpm reports a failed post-installation script with this line and exit code 0."""
@@ -57,9 +58,9 @@ class Rpm(PackageManager):
         return Installed(present[-1] if present else "", len(present) < 2)
 
     def conffiles(self, root=""):
-        # type: (str) -> WritableRpmConffiles
+        # type: (str) -> RpmConffiles
         """Return rpm's records of configuration files."""
-        return WritableRpmConffiles(self._run, lambda path: self._change(REGISTER + [path], "register", [path]), root)
+        return RpmConffiles(self._run, root)
 
     def fields(self, path):
         # type: (str) -> Fields
@@ -96,7 +97,8 @@ class Rpm(PackageManager):
         """Install the files."""
         for path in paths:
             self._remove_stale_versions(self.fields(path).name)
-        text = self._change(INSTALL + list(paths), "install", paths)
+        is_rebuilt = all(read_json(path + ".json").get("source") == "rebuilt" for path in paths)
+        text = self._change(INSTALL + (UNSIGNED if is_rebuilt else []) + list(paths), "install", paths)
         failed = FAILED_SCRIPT.search(text)
         if failed:
             raise self._failure("installed {0}, but {1}".format(" and ".join(paths), failed.group(0).strip()), text)

@@ -146,12 +146,6 @@ def read_headers(stream):
     return signature, _named(package), content
 
 
-def parse_header(content):
-    # type: (bytes) -> Dict[str, Any]
-    """Return the tags of a package header by name."""
-    return _named(_header(io.BytesIO(content))[0])
-
-
 def _named(tags):
     # type: (Dict[int, Any]) -> Dict[str, Any]
     named = {NAMES[number]: value for number, value in tags.items() if number in NAMES and value != []}
@@ -326,12 +320,6 @@ def pack_header(header):
     # type: (Dict[str, Any]) -> bytes
     """Return the bytes of a package header, given its tags by name."""
     return _pack(header, TAGS, PACKAGE_REGION)
-
-
-def write_without_payload(target, name, header):
-    # type: (str, str, bytes) -> None
-    """Write a package that is only good for rpm --justdb."""
-    _write_file(target, name, header, os.devnull, 0)
 
 
 def relation_tags(relations):

@@ -8,10 +8,13 @@ __metaclass__ = type
 
 import hashlib
 
+import shutil
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import INSTALL, RESTART, Rpm
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._packages.rpm_node import REAL
@@ -58,11 +61,14 @@ def test_fields():
     assert Node().rpm().fields(REAL) == Fields("influxdb", "0:1.4.3-1")
 
 
-def test_older_versions_and_old_digests_are_no_reason_to_refuse():
-    node = Node()
-    node.rpm().install(REAL)
-    assert node.asked == [INSTALL + [REAL]]
-    assert {"--oldpackage", "--replacepkgs", "--nodigest"} <= set(INSTALL)
+@pytest.mark.parametrize("source", ["file", "repository", "cache", "rebuilt"])
+def test_only_a_rebuilt_package_is_exempt_from_the_checks_of_rpm(tmp_path, source):
+    node, path = Node(), str(tmp_path / "influxdb.rpm")
+    shutil.copy(REAL, path)
+    write_json(path + ".json", {"source": source})
+    node.rpm().install(path)
+    assert node.asked == [INSTALL + ["--nodigest", "--nosignature"] * (source == "rebuilt") + [path]]
+    assert INSTALL == ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps"]
 
 
 def test_another_rpm_is_waited_for():

@@ -11,17 +11,16 @@ __metaclass__ = type
 import hashlib
 import io
 import os
+import re
 import shutil
-import subprocess
-import sys
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import read_bytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import rebuild
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
@@ -127,6 +126,7 @@ class Host(object):
         return result._replace(out=result.out.replace(self.root, ""))
 
     def change(self, argv):
+        assert "--justdb" not in argv
         result = self.run(argv)
         return result.rc, result.out + result.err
 
@@ -142,14 +142,14 @@ class Host(object):
     def rebuild_tainting(self):
         """Stage what earlier versions of the collection staged."""
         self.stage(staging.File(self.vendor["2.0"], self.archives), "2.0")
-        records, pack = self.archives.conffiles, rpm_file.pack_header
-        records.substitutes = records.backdate = lambda *_arguments: {}
+        records, pack, field = self.archives.conffiles, rpm_file.pack_header, rebuild.REBUILT_FIELD
+        records.substitutes, rebuild.REBUILT_FIELD = lambda *_arguments: {}, ""
         rpm_file.pack_header = lambda header: pack({tag: value for tag, value in header.items() if tag != "BUILDHOST"})
         try:
             path = self.rebuild()["path"]
         finally:
-            rpm_file.pack_header = pack
-            del records.substitutes, records.backdate
+            rpm_file.pack_header, rebuild.REBUILT_FIELD = pack, field
+            del records.substitutes
         write_json(path + ".json", {key: value for key, value in read_json(path + ".json").items() if key != staging.KEEPS_EDITS})
         return path
 
@@ -174,6 +174,7 @@ class Host(object):
     def rollback(self, package):
         self.guard().begin(NAMES)
         self.manager.install(package)
+        self.guard().protect(NAMES, lambda paths: self.manager.install(*paths))
         self.guard().finish(NAMES, rollback=True)
 
     def read(self, name):
@@ -193,17 +194,39 @@ def host(request, tmp_path, vendor):
 
 @pytest.mark.parametrize("displace", [False, True])
 @pytest.mark.parametrize("source", ["rebuilt", "tainting", "vendor"])
-def test_a_rollback_restores_files_and_record(host, source, displace):
-    before, record = host.contents(), host.records.record("db")
+def test_edits_stay_protected_after_a_rollback(host, source, displace):
+    before = host.contents()
     package = {"rebuilt": lambda: host.rebuild()["path"], "tainting": host.rebuild_tainting, "vendor": lambda: host.vendor["1.0"]}[source]()
     host.upgrade(displace)
     host.rollback(package)
-    assert (host.contents(), host.records.record("db"), host.unprotected()) == (before, record, [])
-    succeed(host.run([host.kind, "-i" if host.kind == "dpkg" else "-U", host.vendor["1.1"]]))  # fails if dpkg prompts
-    assert host.contents() == before
+    assert (host.contents(), host.unprotected()) == (before, [])
+    host.update("1.1")
+    assert [host.read(name) for name in ("edited", "with space", "linked")] == ["mine"] * 3
     assert os.readlink(host.etc + "linked") == "target"
+    assert "mine" in (host.read("plain"), host.read("plain.rpmsave"))
     host.update("2.0")
-    assert (host.read("edited"), host.read("unedited")) == ("mine", "new")
+    assert host.read("edited") == "mine"
+    assert source == "tainting" or (host.read("unedited"), host.read("sub/deleted")) == ("new", None)
+
+
+@pytest.mark.parametrize("host", ["dpkg"], indirect=True)
+def test_only_dpkg_writes_to_its_database(host):
+    package = host.rebuild_tainting()
+    database, change, left = host.root + "/var/lib/dpkg", host.change, []
+
+    def watched(argv):
+        assert left[-1:] in ([], [state()])
+        result = change(argv)
+        left.append(state())
+        return result
+
+    def state():
+        return sorted((top, name, os.stat(os.path.join(top, name)).st_mtime) for top, _below, names in os.walk(database) for name in names)
+
+    host.manager._install = watched
+    host.upgrade()
+    host.rollback(package)
+    assert (len(left), left[-1]) == (3, state())
 
 
 def test_an_upgrade_replaces_only_unedited_files(host):
@@ -236,7 +259,7 @@ def test_changes_after_staging_and_after_the_upgrade_are_respected(host):
     host.rollback(package)
     assert (host.read("edited"), host.read("unedited")) == ("old", "later")
     host.update("2.0")
-    assert (host.read("edited"), host.read("unedited")) == ("new", "later")
+    assert host.read("unedited") == "later"
 
 
 def test_rollback_of_an_upgrade_by_an_earlier_version(host):
@@ -248,7 +271,6 @@ def test_rollback_of_an_upgrade_by_an_earlier_version(host):
     assert "/etc/db/constant" not in [one.path for one in host.records.edited("db", host.state + "/stage")]
     host.update("1.1")
     assert (host.read("edited"), host.read("linked")) == ("mine", "mine")
-    assert host.kind == "rpm" or host.read("sub/deleted") is None
 
 
 def test_a_tainted_record_is_reported_and_a_blank_line_protects_a_file(host):
@@ -292,38 +314,21 @@ def test_a_tainting_package_is_rebuilt_once_unless_a_swap_depends_on_it(host):
 
 
 @pytest.mark.parametrize("host", ["dpkg"], indirect=True)
-class TestDpkgDatabase(object):
-    def test_only_the_digest_changes(self, host):
-        status = host.root + "/var/lib/dpkg/status"
-        before, digest = read_bytes(status), host.records.record("db")["/etc/db/constant"]
-        host.records.restore("db", {"/etc/db/constant": "1" * 32})
-        assert read_bytes(status) == before.replace(digest.encode("ascii"), b"1" * 32)
-
-    def test_md5sums_identifies_the_edited_files_and_their_original_digests(self, host):
-        record = host.records.record("db")
-        write(host.root + "/var/lib/dpkg/info/db.md5sums", "".join("{0}  {1}\n".format(record[path], path[1:]) for path in record))
+class TestDpkg(object):
+    def test_md5sums_identifies_the_edited_files(self, host):
+        lines = ["{0}  {1}\n".format(one.digest, one.path[1:]) for one in host.records.listed("db")]
+        write(host.root + "/var/lib/dpkg/info/db.md5sums", "".join(lines))
         host.taint()
         assert host.unprotected() == ["edited", "plain", "with space"]
-        host.guard().begin(NAMES)
-        assert host.records.record("db")["/etc/db/edited"] == record["/etc/db/edited"]
-
-    def test_pending_updates_prevent_a_write(self, host):
-        write(host.root + "/var/lib/dpkg/updates/0000", "")
-        with pytest.raises(FleetError, match="dpkg --configure -a"):
-            host.records.mark_edited("db", ["/etc/db/edited"])
-
-    @pytest.mark.parametrize("lock", ["lock", "lock-frontend"])
-    def test_a_lock_prevents_a_write(self, host, lock):
-        hold = "import fcntl, sys; f = open(sys.argv[1], 'w'); fcntl.lockf(f, fcntl.LOCK_EX); print(1); sys.stdin.read()"
-        argv = [sys.executable, "-uc", hold, host.root + "/var/lib/dpkg/" + lock]
-        holder = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        try:
-            holder.stdout.readline()
-            with pytest.raises(FleetError, match="locked by another process"):
-                host.records.mark_edited("db", ["/etc/db/edited"])
-        finally:
-            holder.communicate()
 
     def test_an_obsolete_file_is_not_packed(self, host):
-        host.records.restore("db", {"/etc/db/edited": "1" * 32 + " obsolete"})
+        status = host.root + "/var/lib/dpkg/status"
+        write(status, re.sub(r"( /etc/db/edited \w+)", r"\1 obsolete", read_bytes(status).decode("ascii")))
         assert "/etc/db/edited" not in host.archives.members(host.rebuild()["path"])
+
+    def test_a_record_that_an_earlier_rollback_restored_is_not_reported(self, host):
+        host.manager.install(host.rebuild()["path"])
+        status, listed = host.root + "/var/lib/dpkg/status", host.root + "/var/lib/dpkg/info/db.conffiles"
+        write(status, read_bytes(status).decode("ascii").replace(rebuild.REBUILT_FIELD, ""))
+        os.utime(listed, (1500000000, 1500000000))
+        assert host.unprotected() == []
