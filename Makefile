@@ -63,7 +63,7 @@ engine-extra: ## the engine tests marked extra
 	@$(LAB) setup
 	@TESTS="tests/engine -m extra" $(PYTHON) tests/tools/engine.py
 
-sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.21")
+sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.22")
 	@$(PYTHON) tests/tools/sanity.py
 
 sanity-extra: ## ansible-test sanity on the newest ansible-core, with pylint

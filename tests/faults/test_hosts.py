@@ -136,5 +136,5 @@ def test_an_unsupported_backup_type(fleet: Callable[..., Fleet]) -> None:
 
 
 def test_a_newer_core(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", core="2.21")
+    one = fleet("--nodes", "1", core="2.22")
     upgraded(one, one.run())

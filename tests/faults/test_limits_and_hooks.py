@@ -33,7 +33,7 @@ def webhook():
         server.shutdown()
 
 
-@pytest.mark.parametrize("core", ["2.16", "2.21"])
+@pytest.mark.parametrize("core", ["2.16", "2.22"])
 @pytest.mark.parametrize("product", ["influxdb", "couchdb"])
 def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     if product == "influxdb":

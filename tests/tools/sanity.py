@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run ansible-test sanity on the oldest ansible-core, or with --extra on the newest. CORES="2.16 2.21" overrides both.
+"""Run ansible-test sanity on the oldest ansible-core, or with --extra on the newest. CORES="2.16 2.22" overrides both.
 
 ansible-test gets its own home directory, seeded with a get-pip replacement, because build machines may not reach the
 host from which it downloads pip.
@@ -21,7 +21,7 @@ import pythons
 import venvs
 from common import ToolError
 
-CORES = ["2.16", "2.21"]
+CORES = ["2.16", "2.22"]
 """The oldest and the newest. Upgrades are tested on the oldest and on 2.19, which is between them."""
 # The node Pythons that each ansible-core must check in addition to its own.
 NODE_PYTHONS = {"2.16": ["2.7", "3.6"]}
