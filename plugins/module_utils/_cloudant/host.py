@@ -21,13 +21,18 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, links, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import NEW, remove_file, sync_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import (
+    ownership,
+    remove_file,
+    restore_owner,
+    sync_path,
+    write_file,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import (
     Process,
     Processes,
-    close_on_exec,
     finish,
     launch,
 )
@@ -124,29 +129,21 @@ class Host(object):
     def write(self, path, content, owner=None):
         # type: (str, Any, Optional[Owner]) -> None
         """Replace a file in one step. owner: uid, gid and mode; without it only root can read the file."""
-        path = os.path.realpath(path)
+        path = links.resolve(path)
         self._make_directory(os.path.dirname(path))
-        remove_file(path + NEW)
-        descriptor = os.open(path + NEW, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-        with os.fdopen(descriptor, "wb") as stream:
-            close_on_exec(stream.fileno())
-            stream.write(to_bytes(content))
-            stream.flush()
-            if owner:
-                os.fchown(stream.fileno(), owner[0], owner[1])
-                os.fchmod(stream.fileno(), owner[2])
-            os.fsync(stream.fileno())
-        os.rename(path + NEW, path)
+        write_file(io.BytesIO(to_bytes(content)), path, owner or (-1, -1, 0o600))
         sync_path(os.path.dirname(path))
 
     def link(self, target, path):
         # type: (str, str) -> None
         self._make_directory(os.path.dirname(path))
-        os.symlink(target, path)
+        with links.inside(path) as safe:
+            os.symlink(target, safe)
 
     def rename(self, path, dest):
         # type: (str, str) -> None
-        os.rename(path, dest)
+        with links.inside(path) as source, links.inside(dest) as target:
+            os.rename(source, target)
 
     def remove(self, path):
         # type: (str) -> None
@@ -181,10 +178,8 @@ class Host(object):
         """Create a directory with its parent's owner and mode."""
         if not os.path.isdir(path):
             self._make_directory(os.path.dirname(path))
-            like = os.stat(os.path.dirname(path))
-            os.mkdir(path, 0o700)
-            os.chown(path, like.st_uid, like.st_gid)
-            os.chmod(path, stat.S_IMODE(like.st_mode))
+            links.make_dirs(path, 0o700)
+            restore_owner(dict(ownership(os.path.dirname(path)), path=path, below=False))
 
 
 def read(path):

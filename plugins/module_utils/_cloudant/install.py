@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import c
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import PAUSE, check_program, read
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import installation
@@ -276,7 +276,8 @@ class Installation(object):
             self._uninstall(again)
         self._move_leftovers()
         self._host.make_executable(self._options["installer"])
-        self._node.command([self._options["installer"], "--", "-s"])
+        with execution.runnable(self._options["installer"]) as installer:
+            self._node.command([installer, "--", "-s"])
         if self._release() != self._options["version"]:
             raise FleetError(
                 "The installer brought {0}".format(self._release() or "no " + VERSION_FILE),

@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import errno
+import io
 import os
 import shutil
 import sys
@@ -20,7 +21,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import ini
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
@@ -62,7 +63,7 @@ def edit(path, change, own, pause=time.sleep):
     A write that CouchDB had begun either overwrites the change, which is then repeated, or goes to the replaced file, from which it is
     carried over.
     """
-    path = os.path.realpath(path)
+    path = links.resolve(path)
     missed = {}  # type: Dict[Name, Tuple[List[str], List[str]]]
     for _attempt in range(ATTEMPTS):
         with open(path, "rb", 0) as source:
@@ -101,18 +102,19 @@ def _replace(path, text, is_unchanged):
     info, temporary = os.stat(path), path + files.NEW
     files.discard_new(path)
     try:
-        with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as target:
+        with links.create(temporary) as target, links.held(temporary) as new:
             os.fchown(target.fileno(), info.st_uid, info.st_gid)
-            shutil.copystat(path, temporary)  # includes ACLs and the SELinux label
+            shutil.copystat(path, new)  # includes ACLs and the SELinux label
             _write(target, text)
         if not is_unchanged():
             return False
-        os.rename(temporary, path)
+        with links.inside(path) as safe:
+            os.rename(safe + files.NEW, safe)
     except EnvironmentError as error:
         if error.errno not in (errno.EBUSY, errno.EROFS, errno.EACCES):
             raise
         if is_unchanged():  # the file is a mount point, or its directory is read-only
-            with open(path, "r+b") as in_place:
+            with links.held(path) as same, open(same, "r+b") as in_place:
                 _write(in_place, text)
         return False
     finally:
@@ -134,12 +136,6 @@ def create(path, text):
     # type: (str, str) -> None
     """Write a file without secrets, readable by the server's user whatever the umask."""
     directory = os.path.dirname(path)
-    if not os.path.isdir(directory):
-        os.mkdir(directory)
-        os.chmod(directory, 0o755)
-    files.discard_new(path)
-    with os.fdopen(os.open(path + files.NEW, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as target:
-        os.fchmod(target.fileno(), 0o644)
-        _write(target, text)
-    os.rename(path + files.NEW, path)
+    links.make_dirs(directory, 0o755)
+    files.write_file(io.BytesIO(_bytes(text)), path, (-1, -1, 0o644))
     files.sync_path(directory)

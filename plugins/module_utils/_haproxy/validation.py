@@ -12,7 +12,7 @@ import collections
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, restart, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 
@@ -78,7 +78,8 @@ def validate(program, start, config):
     directory = start.directory if os.path.isdir(start.directory) else "/"
     # Not -C, of which HAProxy honors only the last.
     in_directory = ["/bin/sh", "-c", 'cd "$0" && exec "$@"', directory]
-    result = run_command(in_directory + [program] + check_arguments(start.arguments, config), start.environment)
+    with execution.runnable(program) as command:
+        result = run_command(in_directory + [command] + check_arguments(start.arguments, config), start.environment)
     if result.rc == 0:
         return ""
     output = result.out + result.err

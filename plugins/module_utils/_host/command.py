@@ -21,6 +21,13 @@ Result = collections.namedtuple("Result", ["rc", "out", "err"])
 """rc: exit code, 127 if the binary does not exist; out, err: text."""
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+PROXIES = [spelling(name + "_proxy") for name in ("http", "https", "ftp", "all", "no") for spelling in (str.lower, str.upper)]
+
+
+def run_with_proxies(argv):
+    # type: (List[str]) -> Result
+    """Run a package manager, which may need the node's proxy settings to reach its repositories."""
+    return run_command(argv, {name: os.environ[name] for name in PROXIES if name in os.environ})
 
 
 def run_command(argv, environ=None, data=None, account=None):

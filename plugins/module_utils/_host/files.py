@@ -14,6 +14,9 @@ import os
 import shutil
 import stat
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -53,16 +56,17 @@ def restore_owner(wanted):
     # type: (Dict[str, Any]) -> bool
     """Restore a directory's recorded owner and mode; return whether they had changed.
 
-    With below, its content is restored too. Links to directories are followed, as by chown -R -L.
+    With below, its content is restored too. Safe links are followed, as by chown -R -L.
     """
     now = ownership(wanted["path"]) if os.path.isdir(wanted["path"]) else wanted
     changed = [name for name in ("uid", "gid", "mode") if now[name] != wanted[name]]
     if not changed:
         return False
-    if wanted["below"] and changed != ["mode"]:
-        _chown_tree(wanted["path"], (now["uid"], now["gid"]), (wanted["uid"], wanted["gid"]), set())
-    os.chown(wanted["path"], wanted["uid"], wanted["gid"])
-    os.chmod(wanted["path"], wanted["mode"])
+    with links.held(wanted["path"]) as directory:
+        if wanted["below"] and changed != ["mode"]:
+            _chown_tree(directory, (now["uid"], now["gid"]), (wanted["uid"], wanted["gid"]), set())
+        os.chown(directory, wanted["uid"], wanted["gid"])
+        os.chmod(directory, wanted["mode"])
     return True
 
 
@@ -72,14 +76,17 @@ def _chown_tree(directory, old_owner, new_owner, seen):
     for name in os.listdir(directory):
         path = os.path.join(directory, name)
         try:
-            info = os.stat(path)
-            if (info.st_uid, info.st_gid) == old_owner:
-                os.chown(path, new_owner[0], new_owner[1])
-            if stat.S_ISDIR(info.st_mode) and (info.st_dev, info.st_ino) not in seen:
-                seen.add((info.st_dev, info.st_ino))
-                _chown_tree(path, old_owner, new_owner, seen)
+            with links.held(path, follow=os.path.islink(path)) as entry:
+                info = os.stat(entry)
+                if (info.st_uid, info.st_gid) == old_owner:
+                    os.chown(entry, new_owner[0], new_owner[1])
+                if stat.S_ISDIR(info.st_mode) and (info.st_dev, info.st_ino) not in seen:
+                    seen.add((info.st_dev, info.st_ino))
+                    _chown_tree(entry, old_owner, new_owner, seen)
+        except FleetError:  # an unsafe link
+            continue
         except OSError as error:
-            if error.errno != errno.ENOENT:
+            if error.errno not in (errno.ENOENT, errno.ENXIO):  # the second for a socket
                 raise
 
 
@@ -89,18 +96,24 @@ def replace_file(source, dest, uid, gid, mode, mtime=None):
 
     Only root can read the copy until it has its owner and mode. mtime defaults to now.
     """
-    discard_new(dest)
-    dest = os.path.realpath(dest)
-    descriptor = os.open(dest + NEW, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    with os.fdopen(descriptor, "wb") as target, open(source, "rb") as origin:
-        shutil.copyfileobj(origin, target)
-        target.flush()
-        os.fchown(target.fileno(), uid, gid)
-        os.fchmod(target.fileno(), mode)
-        os.fsync(target.fileno())
-    if mtime is not None:
-        os.utime(dest + NEW, (mtime, mtime))
-    os.rename(dest + NEW, dest)
+    with links.held(source) as origin, open(origin, "rb") as stream:
+        write_file(stream, dest, (uid, gid, mode), mtime)
+
+
+def write_file(stream, dest, owner, mtime=None):
+    # type: (Any, str, Tuple[int, int, int], Optional[float]) -> None
+    """The same with the content of a stream. owner: uid, gid and mode."""
+    with links.inside(links.resolve(dest)) as safe:
+        with links.create(safe + NEW) as target:
+            shutil.copyfileobj(stream, target)
+            target.flush()
+            os.fchown(target.fileno(), owner[0], owner[1])
+            os.fchmod(target.fileno(), owner[2])
+            os.fsync(target.fileno())
+        if mtime is not None:
+            with links.held(safe + NEW, follow=False) as written:
+                os.utime(written, (mtime, mtime))
+        os.rename(safe + NEW, safe)
 
 
 def discard_new(dest):
@@ -111,7 +124,9 @@ def discard_new(dest):
 
 def remove_file(dest):
     # type: (str) -> None
-    _discard(dest)
+    if os.path.lexists(dest):
+        with links.inside(dest) as safe:
+            _discard(safe)
 
 
 def _discard(path):
@@ -126,43 +141,55 @@ def _discard(path):
 def copy_entry(source, target):
     # type: (str, str) -> None
     """Copy a file, link or directory with owners, modes and times. Sockets and pipes are skipped."""
-    info = os.lstat(source)
-    if stat.S_ISLNK(info.st_mode):
-        os.symlink(os.readlink(source), target)
-    elif stat.S_ISDIR(info.st_mode):
-        os.mkdir(target, 0o700)
-        for name in os.listdir(source):
-            copy_entry(os.path.join(source, name), os.path.join(target, name))
-    elif stat.S_ISREG(info.st_mode):
-        shutil.copyfile(source, target)
-    else:
-        return
-    _copy_metadata(target, info)
-
-
-def _copy_metadata(target, info):
-    # type: (str, os.stat_result) -> None
-    os.lchown(target, info.st_uid, info.st_gid)
-    if not stat.S_ISLNK(info.st_mode):
-        os.chmod(target, stat.S_IMODE(info.st_mode))
-        os.utime(target, (info.st_atime, info.st_mtime))
+    with links.inside(source) as origin, links.inside(target) as copy:
+        _copy(origin, copy, None)
 
 
 def copy_settled(source, target, before):
     # type: (str, str, float) -> None
     """Copy the files last modified before a Unix time. The directory is in use, so files may disappear."""
+    if os.path.lexists(source):
+        with links.inside(source) as origin, links.inside(target) as copy:
+            _copy(origin, copy, before)
+
+
+def _copy(source, target, before):
+    # type: (str, str, Optional[float]) -> None
+    """Both paths are in held directories."""
     try:
         info = os.lstat(source)
-        if stat.S_ISDIR(info.st_mode):
-            os.mkdir(target, 0o700)
-            for name in os.listdir(source):
-                copy_settled(os.path.join(source, name), os.path.join(target, name), before)
-        elif stat.S_ISREG(info.st_mode) and info.st_mtime < before:
-            shutil.copyfile(source, target)
-            _copy_metadata(target, info)
+        if stat.S_ISLNK(info.st_mode) and before is None:
+            os.symlink(os.readlink(source), target)
+            os.lchown(target, info.st_uid, info.st_gid)
+        elif stat.S_ISDIR(info.st_mode) or (stat.S_ISREG(info.st_mode) and (before is None or info.st_mtime < before)):
+            with links.held(source, follow=False) as origin:
+                _copy_content(origin, target, before)
     except EnvironmentError as error:
-        if error.errno != errno.ENOENT:
+        if error.errno != errno.ENOENT or before is None:
             raise
+
+
+def _copy_content(origin, target, before):
+    # type: (str, str, Optional[float]) -> None
+    info = os.stat(origin)
+    if stat.S_ISDIR(info.st_mode):
+        os.mkdir(target, 0o700)
+    else:
+        _discard(target)
+        os.close(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
+    with links.held(target, follow=False) as copy:
+        for name in os.listdir(origin) if stat.S_ISDIR(info.st_mode) else ():
+            _copy(os.path.join(origin, name), os.path.join(copy, name), before)
+        if stat.S_ISREG(info.st_mode):
+            shutil.copyfile(origin, copy)
+        _copy_metadata(copy, info)
+
+
+def _copy_metadata(held, info):
+    # type: (str, os.stat_result) -> None
+    os.chown(held, info.st_uid, info.st_gid)
+    os.chmod(held, stat.S_IMODE(info.st_mode))
+    os.utime(held, (info.st_atime, info.st_mtime))
 
 
 def mirror_entry(source, target, settled=None):
@@ -171,20 +198,31 @@ def mirror_entry(source, target, settled=None):
 
     Files last modified before the Unix time settled are skipped if their size and mtime match.
     """
+    with links.inside(source) as origin, links.inside(target) as copy:
+        _mirror(origin, copy, settled)
+
+
+def _mirror(source, target, settled):
+    # type: (str, str, Optional[float]) -> None
     info = os.lstat(source)
     if not stat.S_ISDIR(info.st_mode):
         if (stat.S_ISREG(info.st_mode) or stat.S_ISLNK(info.st_mode)) and not _is_settled(info, target, settled):
-            _replace_entry(source, target)
+            _remove(target + NEW)
+            _copy(source, target + NEW, None)
+            if os.path.isdir(target) and not os.path.islink(target):
+                _remove(target)
+            os.rename(target + NEW, target)
         return
     if os.path.islink(target) or not os.path.isdir(target):
-        remove_entry(target)
+        _remove(target)
         os.mkdir(target, 0o700)
-    wanted = set(os.listdir(source))
-    for name in set(os.listdir(target)) - wanted:
-        remove_entry(os.path.join(target, name))
-    for name in sorted(wanted):
-        mirror_entry(os.path.join(source, name), os.path.join(target, name), settled)
-    _copy_metadata(target, info)
+    with links.held(source, follow=False) as origin, links.held(target, follow=False) as copy:
+        wanted = set(os.listdir(origin))
+        for name in set(os.listdir(copy)) - wanted:
+            _remove(os.path.join(copy, name))
+        for name in sorted(wanted):
+            _mirror(os.path.join(origin, name), os.path.join(copy, name), settled)
+        _copy_metadata(copy, info)
 
 
 def _is_settled(info, target, settled):
@@ -196,21 +234,17 @@ def _is_settled(info, target, settled):
     return same and abs(copy.st_mtime - info.st_mtime) < TIME_SLACK
 
 
-def _replace_entry(source, target):
-    # type: (str, str) -> None
-    remove_entry(target + NEW)
-    copy_entry(source, target + NEW)
-    if os.path.isdir(target) and not os.path.islink(target):
-        shutil.rmtree(target)
-    os.rename(target + NEW, target)
-
-
 def remove_entry(path):
     # type: (str) -> None
-    if os.path.isdir(path) and not os.path.islink(path):
-        shutil.rmtree(path)
-    else:
-        _discard(path)
+    if os.path.lexists(path):
+        with links.inside(path) as safe:
+            _remove(safe)
+
+
+def _remove(path):
+    # type: (str) -> None
+    for entry in links.tree(path) if os.path.lexists(path) else ():
+        (os.rmdir if os.path.isdir(entry) and not os.path.islink(entry) else _discard)(entry)
 
 
 def tree_listing(path):

@@ -16,6 +16,7 @@ import stat
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import NAME as JOURNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
@@ -43,12 +44,7 @@ ARGUMENTS = {
 def private_dir(path):
     # type: (str) -> None
     """Create a directory and its parents with mode 0700, or restrict an existing one to its owner."""
-    if not os.path.isdir(path):
-        umask = os.umask(0o077)  # from Python 3.7, makedirs applies its mode only to the last directory
-        try:
-            os.makedirs(path)
-        finally:
-            os.umask(umask)
+    links.make_dirs(path, 0o700)
     found = os.stat(path)
     if found.st_uid != os.geteuid():
         raise FleetError(

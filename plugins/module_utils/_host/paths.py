@@ -17,6 +17,7 @@ import shutil
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 
 try:
     from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -71,21 +72,26 @@ def move_aside(path, directory):
     """Move an entry to a sibling of its directory, usually on the same file system, and return the new path."""
     aside = "{0}.dbfleet-aside".format(directory.rstrip(os.sep))
     place = wanted = os.path.join(aside, os.path.relpath(path, directory))
-    if not os.path.isdir(os.path.dirname(place)):
-        os.makedirs(os.path.dirname(place), 0o700)
+    links.make_dirs(os.path.dirname(place), 0o700)
     number = 1
     while os.path.lexists(place):
         number += 1
         place = "{0}-{1}".format(wanted, number)
-    shutil.move(path, place)
+    with links.inside(path) as source, links.inside(place) as target:
+        shutil.move(source, target)
     return path_text(place)
 
 
 def move_matches_aside(directory, pattern):
     # type: (str, str) -> List[str]
-    """Move aside what a glob pattern matches below a directory, and return the new paths. Python 2.7 has no glob.escape."""
-    literal = re.sub(r"([*?[])", r"[\1]", directory)
-    return [move_aside(path, directory) for path in sorted(glob.glob(os.path.join(literal, pattern)))]
+    """Move aside what a glob pattern matches below a directory, and return the new paths."""
+    return [move_aside(path, directory) for path in matches(directory, pattern)]
+
+
+def matches(directory, pattern):
+    # type: (str, str) -> List[str]
+    """Return what a glob pattern matches below a directory. Python 2.7 has no glob.escape."""
+    return sorted(glob.glob(os.path.join(re.sub(r"([*?[])", r"[\1]", directory), pattern)))
 
 
 def free_space(path):

@@ -15,7 +15,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
@@ -131,6 +131,16 @@ class Systemd(object):
             raise FleetError("systemctl daemon-reload failed: {0}".format(result.err.strip()))
         self._run(["systemctl", "reset-failed", self.name])
 
+    def require_programs(self):
+        # type: () -> None
+        """Raise FleetError if the unit starts a program that does not exist, which would end with 203/EXEC."""
+        programs = [command[0] for command in service_info.start_commands(self.name, self._run) if os.path.isabs(command[0])]
+        for program in [path for path in programs if not os.access(path, os.X_OK)]:
+            raise FleetError(
+                "the unit {0} starts {1}, which is missing or not executable with this package".format(self.name, program),
+                remedy="correct the unit or drop-in (systemctl cat {0})".format(self.name),
+            )
+
     def extend_start_timeout(self, seconds):
         # type: (float) -> None
         """Extend the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a slow start."""
@@ -209,11 +219,10 @@ class Systemd(object):
 
 def _write_drop_in(directory, name, text):
     # type: (str, str, str) -> str
-    if not os.path.isdir(directory):
-        os.makedirs(directory)
+    links.make_dirs(directory, 0o755)
     path = os.path.join(directory, name)
-    with open(path, "w") as drop_in:
-        drop_in.write(text)
+    with links.create(path, 0o644) as drop_in:
+        drop_in.write(text.encode("ascii"))
     return path
 
 
@@ -257,6 +266,10 @@ class Sysv(object):
     def reload(self):
         # type: () -> None
         """Scripts are read again each time."""
+
+    def require_programs(self):
+        # type: () -> None
+        """What a script starts is not known."""
 
     def extend_start_timeout(self, seconds):
         # type: (float) -> None

@@ -16,6 +16,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import close_on_exec
 
 try:
@@ -26,8 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def make_dir(path):
     # type: (str) -> None
-    if not os.path.isdir(path):
-        os.makedirs(path, 0o700)
+    links.make_dirs(path, 0o700)
 
 
 def native(value):

@@ -18,13 +18,18 @@ import re
 import shutil
 import socket
 import subprocess
-import tempfile
 import time
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, unit_environment
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
+    execution,
+    files,
+    links,
+    restart,
+    unit_environment,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
@@ -132,10 +137,11 @@ def unpacked(package, program):
     if not package:
         yield program
         return
-    directory = package + ".unpacked"  # /tmp may be mounted noexec
+    directory = package + ".unpacked"
     try:
         staging.unpack(package, directory, program)
-        yield directory + program
+        with execution.runnable(directory + program) as path:
+            yield path
     finally:
         shutil.rmtree(directory, ignore_errors=True)
 
@@ -152,9 +158,8 @@ def readable_copy(source, directory, owner):
     # type: (str, str, Any) -> str
     """Copy a root-owned file so that the user can read it."""
     path = os.path.join(directory, "influxdb.conf")
-    shutil.copyfile(source, path)
-    os.chmod(path, 0o400)
-    os.chown(path, owner.pw_uid, owner.pw_gid)
+    files.remove_file(path)
+    files.replace_file(source, path, owner.pw_uid, owner.pw_gid, 0o400)
     return path
 
 
@@ -166,7 +171,7 @@ class Sandbox(object):
         self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
         self._program = program
         self._owner = service_user(user)
-        self._directory = tempfile.mkdtemp(prefix="dbfleet-rehearsal-")
+        self._directory = execution.shared_temporary_directory("dbfleet-rehearsal-")
         self._process = None  # type: Any
         self.log = os.path.join(self._directory, "log")
         os.chown(self._directory, self._owner.pw_uid, self._owner.pw_gid)
@@ -180,7 +185,7 @@ class Sandbox(object):
         if self._process and self._process.poll() is None:
             self._process.terminate()
             self._process.wait()
-        shutil.rmtree(self._directory, ignore_errors=True)
+        files.remove_entry(self._directory)
 
     def copy(self, config):
         # type: (str) -> str
@@ -197,7 +202,7 @@ class Sandbox(object):
         """Start the server, and return its startup error or "". timeout stops an orphaned server."""
         environ = dict(variables, PATH=PATH, HOME=self._directory, **isolating_environment(self._directory))
         argv = ["timeout", "-k", "10", str(limit + 10), self.command, "-config", config]
-        with open(os.devnull, "rb") as nothing, open(self.log, "wb") as output:
+        with open(os.devnull, "rb") as nothing, links.create(self.log) as output:
             self._process = subprocess.Popen(  # pylint: disable=ansible-bad-function
                 argv, stdin=nothing, stdout=output, stderr=output, env=environ, preexec_fn=self.switch
             )

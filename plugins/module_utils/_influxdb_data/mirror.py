@@ -18,6 +18,7 @@ import stat
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
@@ -74,8 +75,7 @@ class Mirror(object):
         # type: (str, os.stat_result) -> None
         """A compaction replaces files during the pass, so a live directory is read until its listing is stable."""
         if directory not in self._seen:
-            if not os.path.isdir(self.target + directory):
-                os.mkdir(self.target + directory, 0o700)
+            links.make_dirs(self.target + directory, 0o700)
             _set_ownership(self.target + directory, info)
             self._seen[directory] = {}
         for _attempt in range(10):
@@ -172,7 +172,8 @@ def _is_copy(path, info):
 def _link(source, target):
     # type: (str, str) -> bool
     try:
-        os.link(os.path.realpath(source) if os.path.islink(source) else source, target)
+        with links.inside(target) as safe:
+            os.link(links.resolve(source) if os.path.islink(source) else source, safe)
     except OSError as error:
         if error.errno not in CANNOT_LINK:
             raise
@@ -188,7 +189,9 @@ def _copy(source, target, info, start):
         raise FleetError(
             "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)), remedy="free some"
         )
-    with io.open(source, "rb") as reader, io.open(target, "r+b" if start else "wb") as writer:
+    if not start:
+        links.create(target).close()
+    with links.held(source) as origin, links.held(target) as copy, io.open(origin, "rb") as reader, io.open(copy, "r+b") as writer:
         reader.seek(start)
         writer.seek(start)
         while left > 0:
@@ -199,11 +202,12 @@ def _copy(source, target, info, start):
             else:
                 writer.write(chunk)
         writer.truncate()
+        os.utime(copy, (info.st_atime, info.st_mtime))
     _set_ownership(target, info)
-    os.utime(target, (info.st_atime, info.st_mtime))
 
 
 def _set_ownership(path, info):
     # type: (str, os.stat_result) -> None
-    os.chown(path, info.st_uid, info.st_gid)
-    os.chmod(path, stat.S_IMODE(info.st_mode))
+    with links.held(path) as safe:
+        os.chown(safe, info.st_uid, info.st_gid)
+        os.chmod(safe, stat.S_IMODE(info.st_mode))

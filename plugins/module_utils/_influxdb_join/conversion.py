@@ -12,12 +12,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import grp
+import io
 import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
@@ -146,10 +147,8 @@ class Conversion(object):
         changed = any(known.get(key) != value for key, value in changes.items()) or bool(text and read_bytes(path) != text)
         if changed and not check_mode:
             if text:
-                with open(path, "wb") as stream:
-                    stream.write(text)
                 # It can hold secrets that the saved file did not.
-                files.replace_file(path, path, os.geteuid(), known["gid"], 0o640)
+                files.write_file(io.BytesIO(text), path, (os.geteuid(), known["gid"], 0o640))
             self._record(**changes)
         return {"changed": changed, "phase": known["phase"], "seconds": None, "config": path if text else record.saved_config(known)}
 
@@ -208,7 +207,7 @@ class Conversion(object):
             files=service_files.save(node, self._old_names[0], [known["config_path"]] + adopted["files"], self._backup),
             parents=[dict(files.ownership(path), below=False) for path in sorted(parents) if os.path.isdir(path)],
             runtime=runtime.record([node.service.name], node.processes),
-            config_file=os.path.realpath(known["config_path"]),
+            config_file=links.resolve(known["config_path"]),
             enabled=node.service.enabled(),
         )
         files.sync_tree(self._backup)

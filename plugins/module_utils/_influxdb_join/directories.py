@@ -14,7 +14,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -31,7 +31,7 @@ def describe(params):
     """Return the real path and ownership of each directory. A missing one gets the ownership of the meta directory."""
     found = {}
     for part in PARTS:
-        path = os.path.realpath(params[part])
+        path = links.resolve(params[part])
         existed = os.path.isdir(path)
         found[part] = dict(files.ownership(path if existed else params["meta_dir"]), path=path, existed=existed, below=True)
     return found
@@ -92,8 +92,7 @@ def set_aside(directory):
 
 def create(directory):
     # type: (Dict[str, Any]) -> None
-    if not os.path.isdir(directory["path"]):
-        os.makedirs(directory["path"])
+    links.make_dirs(directory["path"], 0o755)
     files.restore_owner(directory)
 
 

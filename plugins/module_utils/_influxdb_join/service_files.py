@@ -11,7 +11,7 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import has_digest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
 
@@ -82,8 +82,7 @@ def remove_leftovers(entries):
 
 def make_parent(path):
     # type: (str) -> None
-    if not os.path.isdir(os.path.dirname(path)):
-        os.makedirs(os.path.dirname(path), 0o755)
+    links.make_dirs(os.path.dirname(path), 0o755)
 
 
 def _leftovers(path):

@@ -14,9 +14,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import shutil
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import OLD, Storage
@@ -118,19 +119,12 @@ class MigratedShards(object):
     def _remove_one(self, path):
         # type: (str) -> None
         place = os.path.join(self._aside, os.path.basename(path))
-        self._restrict_to_root()
+        links.make_dirs(self._aside, 0o700)
         if path != place:
-            os.rename(path, place)
+            with links.inside(path) as source, links.inside(place) as target:
+                os.rename(source, target)
         self._touched = True
-        shutil.rmtree(place)
-
-    def _restrict_to_root(self):
-        # type: () -> None
-        """Restrict the directory to root, so that no symlink can be planted during the removal."""
-        if not os.path.isdir(self._aside):
-            os.mkdir(self._aside)
-        os.chown(self._aside, os.geteuid(), -1)
-        os.chmod(self._aside, 0o700)
+        remove_entry(place)
 
     # Refusals
 

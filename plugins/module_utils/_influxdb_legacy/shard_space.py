@@ -156,7 +156,8 @@ class ShardSpace(object):
             self._refuse_hiding(found)
         warnings = self._expiring([after[database] for database in differing if database in before])
         words = "The shard space {0} hides the existing points that it matches in the space {1}"
-        warnings += [words.format(self._of(database), to_native(name)) for database, name in self._shadowed(found, "overlap", "unknown")]
+        shadowed = [] if force else self._shadowed(found, "overlap", "unknown")
+        warnings += [words.format(self._of(database), to_native(name)) for database, name in shadowed]
         if differing and not check_mode:
             for database in differing:
                 send = self._client.change_space if database in before else self._client.create_space

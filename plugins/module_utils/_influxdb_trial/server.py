@@ -18,6 +18,7 @@ import subprocess
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
@@ -87,7 +88,7 @@ class Server(object):
         environ = environment(rehearsal.service_environment(self._params), home, read_text(config))
         argv = ["./" + os.path.basename(program), "-config", os.path.join(home, os.path.basename(config))]
         self._started = monotonic()
-        with open(self._log, "wb") as log:
+        with links.create(self._log) as log:
             self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
                 argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(program), close_fds=False, preexec_fn=self._confine
             )

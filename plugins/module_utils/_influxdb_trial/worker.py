@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
@@ -54,7 +55,8 @@ class Worker(object):
         job.lower_io_priority()
         try:
             self._workspace.create_storage(self._dirs["data"])
-            self._try(self._unpack())
+            with execution.runnable(self._unpack()) as program:
+                self._try(program)
         except FleetError as error:
             self._report(problem=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:

@@ -20,6 +20,7 @@ import os
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir
@@ -72,6 +73,7 @@ class Workspace(object):
                 os.rmdir(parent)
         remove_entry(self.storage)
         remove_entry(self.package)
+        execution.remove_abandoned()
 
     def cancel(self):
         # type: () -> None

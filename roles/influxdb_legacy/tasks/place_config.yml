@@ -6,6 +6,13 @@
     follow: true
   register: __influxdb_legacy_file
 
+- name: Refuse a symbolic link that leads out of its owner's files
+  ansible.builtin.stat:
+    path: "{{ influxdb_legacy_config_path }}"
+    get_checksum: false
+  register: __influxdb_legacy_link
+  failed_when: __influxdb_legacy_link.stat.uid not in [0, __influxdb_legacy_file.stat.uid]
+
 - name: Replace the configuration
   ansible.builtin.copy:
     src: "{{ influxdb_legacy_source }}"

@@ -19,6 +19,7 @@ import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
@@ -124,7 +125,7 @@ class Restore(object):
         self.params = params
         self.run_command = run_command
         self.clock = clock
-        self.meta = os.path.realpath(os_path(params["meta_dir"]))
+        self.meta = links.resolve(os_path(params["meta_dir"]))
         self.raft = os.path.join(self.meta, RAFT)
         self.meta_db = os.path.join(self.meta, META_DB)
         self.kept = OriginalCopy(os.path.realpath(os_path(params["keep"])))
@@ -202,8 +203,7 @@ class Restore(object):
             )
         # influxd restore only removes this if raft.db existed.
         tools.remove_file(os.path.join(self.meta, NODE_JSON))
-        for path in tree_paths(self.meta):
-            os.lchown(path, *self.owner)
+        links.chown_tree(self.meta, *self.owner)
         tools.sync_tree(self.meta)
         return int(found["index"])
 
@@ -301,13 +301,6 @@ def owner_of(owner, group):
 
 
 # Directory trees
-
-
-def tree_paths(path):
-    # type: (str) -> List[str]
-    """List a directory and its contents recursively, without following links."""
-    names = os.listdir(path) if os.path.isdir(path) and not os.path.islink(path) else []
-    return [path] + [found for name in names for found in tree_paths(os.path.join(path, name))]
 
 
 def copy_times(source, target):

@@ -15,10 +15,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import io
 import os
-import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
 
 FUNCTIONS = b"""\
 # Installed by dbfleet.upgrade; loaded by the InfluxDB start scripts only.
@@ -72,6 +73,8 @@ class CompactionGuard(object):
         changed = self.is_loaded_by(self.loader) or os.path.exists(self.functions)
         if self._systemd:
             files.remove_file(self.loader)
+            if changed and not list_dir(os.path.dirname(self.loader)) and os.path.isdir(os.path.dirname(self.loader)):
+                os.rmdir(os.path.dirname(self.loader))
         else:
             _write(self.loader, _read(self.loader).replace(self._text, b""))
         files.remove_file(self.functions)
@@ -91,13 +94,7 @@ def _write(path, content):
     """Replace a file atomically if its content differs, keeping its owner and mode. The service user can read a new file."""
     if _read(path) == content:
         return False
-    directory = os.path.dirname(path)
-    if not os.path.isdir(directory):
-        os.makedirs(directory)
-        os.chmod(directory, 0o755)
-    owner = files.ownership(path) if os.path.exists(path) else {"uid": os.geteuid(), "gid": os.getegid(), "mode": 0o644}
-    with tempfile.NamedTemporaryFile(dir=directory, prefix=".dbfleet-") as source:
-        source.write(content)
-        source.flush()
-        files.replace_file(source.name, path, owner["uid"], owner["gid"], owner["mode"])
+    links.make_dirs(os.path.dirname(path), 0o755)
+    owner = files.ownership(path) if os.path.exists(path) else {"uid": -1, "gid": -1, "mode": 0o644}
+    files.write_file(io.BytesIO(content), path, (owner["uid"], owner["gid"], owner["mode"]))
     return True

@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import io
 import os
 import struct
 
@@ -81,13 +82,11 @@ def _changes(content):
 
 def _write(path, measurements, owner):
     # type: (str, Dict[bytes, Dict[bytes, bytes]], Dict[str, Any]) -> None
-    """The server removes a leftover .tmp file when it starts."""
-    with open(path + ".tmp", "wb") as stream:
-        stream.write(MAGIC)
-        for name, own in sorted(measurements.items()):
-            stream.write(_encoded(1, _encoded(1, name) + b"".join(_encoded(2, own[field]) for field in sorted(own))))
-    files.replace_file(path + ".tmp", path, owner["uid"], owner["gid"], owner["mode"])
-    files.remove_file(path + ".tmp")
+    content = MAGIC + b"".join(
+        _encoded(1, _encoded(1, name) + b"".join(_encoded(2, own[field]) for field in sorted(own)))
+        for name, own in sorted(measurements.items())
+    )
+    files.write_file(io.BytesIO(content), path, (owner["uid"], owner["gid"], owner["mode"]))
 
 
 def _encoded(number, value):

@@ -15,7 +15,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     list_dir,
@@ -128,8 +128,7 @@ class Reindex(object):
         index = os.path.join(shard, INDEX)
         for name in list_dir(index):
             move_aside(os.path.join(index, name), self.data)
-        if not os.path.isdir(index):
-            os.mkdir(index)
+        links.make_dirs(index, 0o755)
         _own_index(shard)
 
     def _inmem2tsi(self, shard):

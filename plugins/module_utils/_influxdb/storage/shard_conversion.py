@@ -20,8 +20,8 @@ import stat
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, links, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     free_space,
@@ -65,8 +65,8 @@ class Conversion(object):
 
     def __init__(self, params, run_command):
         # type: (Dict[str, Any], Callable[..., Any]) -> None
-        self.data = os.path.realpath(os_path(params["data_dir"]))
-        self.wal = os.path.realpath(os_path(params["wal_dir"]))
+        self.data = links.resolve(os_path(params["data_dir"]))
+        self.wal = links.resolve(os_path(params["wal_dir"]))
         self.program = params["program"]
         self.kept = self.data + KEPT
         self._note = os.path.join(self.kept, "converted.json")
@@ -149,7 +149,7 @@ class Conversion(object):
                 "no other conversion",
                 "wait for it or stop it; the next run handles its leftovers",
             )
-        if not self.program or not os.access(self.program, os.X_OK):
+        if not self.program or not execution.is_program(self.program):
             raise FleetError(
                 "There is no binary {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
             )
@@ -208,7 +208,8 @@ class Conversion(object):
                 moved = move_aside(directory, self.data)
                 notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(path_text(directory), moved))
             else:
-                copy_owner(directory, os.stat(os.path.dirname(directory)))
+                like = os.stat(os.path.dirname(directory))
+                links.chown_tree(directory, like.st_uid, like.st_gid)
                 os.rename(directory, shard)
                 notes.append("the interrupted conversion of {0} was finished".format(path_text(shard)))
         return notes
@@ -264,7 +265,7 @@ class Conversion(object):
                 "The original file of {0} was changed by its conversion".format(path_text(path)),
                 "that influx_tsm only reads it",
             )
-        copy_owner(path, was)
+        links.chown_tree(path, was.st_uid, was.st_gid)  # influx_tsm creates it as root
         tools.sync_tree(path)
 
     # Rollback
@@ -366,7 +367,8 @@ def convert_all(program, data, number, run_command):
 
     Its own backup would copy whole databases, so it is disabled. 0.10 always prompts, so stdin confirms.
     """
-    result = run_command([program, "-nobackup", data], data="y\n")
+    with execution.runnable(program) as command:
+        result = run_command([command, "-nobackup", data], data="y\n")
     if result.rc:
         raise FleetError(
             "{0} failed (exit code {1}): {2}".format(program, result.rc, failure_text(result)),
@@ -424,15 +426,7 @@ def link(path, target):
     """Hard-link a file, or else copy it with its owner, mode and times."""
     found = os.stat(path)
     try:
-        os.link(path, target)
+        with links.inside(path) as source, links.inside(target) as safe:
+            os.link(source, safe)
     except OSError:
-        tools.replace_file(path, target, found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode))
-        os.utime(target, (found.st_atime, found.st_mtime))
-
-
-def copy_owner(path, like):
-    # type: (str, os.stat_result) -> None
-    """Give a tree the owner of another file. influx_tsm creates it as root."""
-    for name in os.listdir(path) if os.path.isdir(path) else []:
-        copy_owner(os.path.join(path, name), like)
-    os.lchown(path, like.st_uid, like.st_gid)
+        tools.replace_file(path, target, found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode), found.st_mtime)

@@ -13,6 +13,7 @@ import stat
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import migrated_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migrated_shards import MigratedShards
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
 
@@ -200,7 +201,7 @@ def test_a_linked_shard_directory_is_followed(folders, tmp_path, monkeypatch):
     original = os.rename
 
     def rename(source, dest):
-        moved.append(dest)
+        moved.append(os.path.realpath(dest))
         original(source, dest)
 
     with monkeypatch.context() as patch:
@@ -248,7 +249,7 @@ def test_a_removal_that_is_killed_never_leaves_half_a_shard_to_the_server(folder
         raise Killed()
 
     with monkeypatch.context() as patch:
-        patch.setattr(shutil, "rmtree", half)
+        patch.setattr(migrated_shards, "remove_entry", half)
         with pytest.raises(Killed):
             remove(folders)
     assert lost == [os.path.realpath(place(folders, "shard_db.migrated", "00003"))]
@@ -260,7 +261,7 @@ def test_a_removal_that_is_killed_never_leaves_half_a_shard_to_the_server(folder
     assert sorted(os.listdir(place(folders))) == ["shard_db", "shard_db_v2"]
 
 
-@pytest.mark.parametrize("function", [(os, "mkdir"), (os, "chmod"), (os, "rename"), (shutil, "rmtree"), (os, "rmdir")])
+@pytest.mark.parametrize("function", [(os, "mkdir"), (os, "chmod"), (os, "rename"), (os, "unlink"), (os, "rmdir")])
 @pytest.mark.parametrize("after", [0, 1, 2])
 def test_a_removal_continues_wherever_it_was_killed(folders, monkeypatch, function, after):
     with monkeypatch.context() as patch:
@@ -284,7 +285,7 @@ def test_a_failed_removal_lists_the_removed_shards(folders, monkeypatch):
         original(path)
 
     with monkeypatch.context() as patch:
-        patch.setattr(shutil, "rmtree", stuck)
+        patch.setattr(migrated_shards, "remove_entry", stuck)
         with pytest.raises(FleetError) as caught:
             remove(folders)
     error = caught.value

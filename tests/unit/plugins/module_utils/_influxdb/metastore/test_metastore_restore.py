@@ -99,7 +99,7 @@ def run(site, program, check_mode=False, **changes):
 def picture(path):
     """Everything of a folder: names, kinds, owners, modes, times, content."""
     found = {}
-    for name in metastore_restore.tree_paths(path):
+    for name in tree_paths(path):
         info = os.lstat(name)
         content = content_of(name) if stat.S_ISREG(info.st_mode) else None
         # Python 2.7 gives times back to the microsecond.
@@ -184,7 +184,7 @@ def test_the_whole_directory_is_given_to_the_service(site):
     os.symlink("/etc/passwd", os.path.join(site["meta_dir"], "link"))
     owner = os.stat("/etc/passwd").st_uid
     run(site, Program(), owner="12345", group="54321")
-    for path in metastore_restore.tree_paths(site["meta_dir"]):
+    for path in tree_paths(site["meta_dir"]):
         assert (os.lstat(path).st_uid, os.lstat(path).st_gid) == (12345, 54321)
     assert stat.S_IMODE(os.stat(site["meta_dir"]).st_mode) == 0o700
     assert os.stat("/etc/passwd").st_uid == owner
@@ -470,3 +470,7 @@ def test_check_mode_predicts_a_restore_after_a_predicted_backup(site):
 def test_the_old_binary_is_named_as_the_cause(site):
     with pytest.raises(FleetError, match="install the new version first"):
         run(site, Program(after=lambda meta: write(os.path.join(meta, "raft.db"), b"rebuilt")))
+
+
+def tree_paths(path):
+    return [path] + [os.path.join(top, name) for top, directories, names in os.walk(path) for name in directories + names]
