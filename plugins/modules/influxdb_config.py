@@ -46,8 +46,8 @@ options:
     default: upgrade
   method:
     description:
-      - With V(keep), a file of 1.0 or later is not merged if the new version reads it with the same effect. O(dest) is then a symbolic
-        link to it.
+      - With V(keep), only the lines that must change are edited. If there are none, O(dest) is a symbolic link to the file.
+      - V(merge) copies the settings into O(packaged). So does V(keep) if an edit meets dotted keys or inline tables.
     type: str
     choices: [merge, keep]
     default: merge

@@ -151,6 +151,18 @@ class TomlEditor:
                 if name == key.lower():
                     del self._lines[at : at + length]
 
+    def comment_out(self, section: str, key: str) -> None:
+        """Disable one value."""
+        for table in self._active(section):
+            for at, length, name in self._values(table):
+                for number in range(at, at + length) if name == key.lower() else ():
+                    self._lines[number] = re.sub(r"^\s*", r"\g<0># ", self._lines[number])
+
+    def rename(self, section: str, header: str) -> None:
+        """Give a table another header."""
+        for table in self._active(section):
+            self._lines[table.start - 1] = re.sub(r"\[\[?[^\]]*\]\]?", header, self._lines[table.start - 1], count=1)
+
     def replace_array(self, name: str, entries: Sequence[Mapping[str, str]]) -> None:
         """Replace the tables of an array with entries."""
         header = f"[[{name}]]"

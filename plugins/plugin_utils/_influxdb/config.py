@@ -81,7 +81,7 @@ def merge(
     """Merge the user's file (old_text) into the packaged file of 1.0 or later (new_text). The merge is idempotent.
 
     old_defaults_text is the output of the old "influxd config -config /dev/null". environment holds the service's variables.
-    With keep, a file that needs no edit is returned as it is.
+    With keep, the user's file gets only the edits that it needs, unless its syntax is beyond the editor.
     """
     target = release(to_version)
     if target < (1, 0):
@@ -100,7 +100,7 @@ def merge(
             environment=environment or {},
         )
 
-    kept = merger(old_text.removeprefix(MARK)).keep(old_text) if keep and release(from_version) >= (1, 0) else None
+    kept = merger(old_text.removeprefix(MARK)).keep(old_text) if keep else None
     return kept or merger(new_text).run()
 
 
@@ -156,21 +156,52 @@ class _Merger:
         return Merge(text, *lists, list(self._findings()), self._announced())
 
     def keep(self, text: str) -> Merge | None:
-        """Return the result for an untouched file, or None if a value must be added, moved, or kept from taking effect."""
+        """Edit the user's file where a value must be added, moved, or kept from taking effect. None if that fails."""
         self._choose(with_defaults=True)
-        places = [
-            *self.old.values,
-            *((name, key) for name, entries in self.old.entries.items() for one in entries for key in one),
-        ]
-        awakens = any(
-            not self._is_read(place) and (row := keys.find(place)) and row.read_by(self.target) for place in places
+        if self.source < (1, 0):
+            self.chosen = {**{place: (place, path) for place, path in keys.PATHS.items()}, **self.chosen}
+        awakened = self._awakened()
+        is_kept = not (awakened or self._added() or self._renamed() or self.old.single)
+        if not is_kept:
+            try:
+                text = self._edit(text, awakened)
+            except FleetError:
+                return None
+        disabled = {name for section, key in awakened for name in self._names(section, key)}
+        self.dropped = [one for one in self.dropped if one["release"] or one["key"] in disabled]
+        lists = self._renamed(), self.dropped, self._changes(), list(self._findings()), self._announced()
+        return Merge(text, [], *lists, is_kept=is_kept)
+
+    def _names(self, section: str, key: str) -> list[str]:
+        return [where((section, key), number) for number in (None, *range(len(self.old.entries.get(section, ()))))]
+
+    def _awakened(self) -> list[Place]:
+        """Return the keys that only the new version reads."""
+        inputs = [(name, key) for name, entries in self.old.entries.items() for one in entries for key in one]
+        unread = [place for place in (*self.old.values, *inputs) if not self._is_read(place)]
+        return [place for place in unread if (row := keys.find(place)) and row.read_by(self.target)]
+
+    def _edit(self, text: str, awakened: Sequence[Place]) -> str:
+        for place in awakened:
+            self.sheet.comment_out(*place)
+        for name in self.old.single:
+            self.sheet.rename(name, f"[[{name}]]")
+        self.sheet.rename("cluster", "[coordinator]")
+        now = Config(parse(str(self.sheet), "The edited configuration"))
+        for place, (_spelling, value) in sorted(self.chosen.items()):
+            if unwrap(now.values.get(place)) != unwrap(value):
+                self.sheet.put(*place, source_text(value))
+        result = Config(parse(str(self.sheet), "The edited configuration"))
+        left = {
+            *result.values,
+            *((name, key) for name, entries in result.entries.items() for one in entries for key in one),
+        }
+        is_complete = all(
+            unwrap(result.values.get(place)) == unwrap(value) for place, (_from, value) in self.chosen.items()
         )
-        if awakens or self._added() or self._renamed():
-            return None
-        self.dropped = [one for one in self.dropped if one["release"]]
-        return Merge(
-            text, [], [], self.dropped, self._changes(), list(self._findings()), self._announced(), is_kept=True
-        )
+        if not is_complete or result.single or left & (set(awakened) - set(self.chosen)):
+            raise FleetError("The configuration cannot be edited")
+        return MARK * text.startswith(MARK) + str(self.sheet).replace("\n", "\r\n" if "\r\n" in text else "\n")
 
     def _choose(self, with_defaults: bool) -> None:
         self._carry_environment()

@@ -280,7 +280,7 @@ def test_settings_ignored_by_the_old_version_have_no_effect(
     ("source", "target", "old", "told"),
     [
         ("1.4.3", "1.8.10", "[http]\nflux-enabled = true\n", "[http] flux-enabled (only 1.7 and later read it"),
-        ("1.3.9", "1.4.3", "[http]\nfrobnicate = 1\n", "[http] frobnicate (no version from 0.10 to 1.12 reads it"),
+        ("1.3.9", "1.4.3", "[http]\nfrobnicate = 1\n", "[http] frobnicate (no version from 0.10 to 1.13 reads it"),
     ],
 )
 def test_an_unread_key_is_reported_with_what_is_known_of_it(source: str, target: str, old: str, told: str) -> None:

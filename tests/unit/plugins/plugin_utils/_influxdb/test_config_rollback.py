@@ -32,13 +32,56 @@ def defaults(version):
         ("1.8.10", "1.12.4", "[[udp]]\nenabled = true\nwriters = 4\n", False),
         ("1.8.10", "1.12.4", '[cluster]\nwrite-timeout = "1m"\n', False),
         ("1.3.9", "1.4.3", "", False),
-        ("0.13.0", "1.8.10", "", False),
+        ("0.13.0", "1.8.10", "", True),
     ],
 )
 def test_the_file_is_kept_if_it_has_the_same_effect(source, target, settings, is_kept):
     text = "# my comment\r\n" + DIRECTORIES + settings
     result = merge(text, defaults(source), DIRECTORIES, source, target, keep=True)
     assert (result.is_kept, result.text == text) == (is_kept, is_kept)
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+@pytest.mark.parametrize(
+    ("source", "target", "before", "after"),
+    [
+        (
+            "1.8.10",
+            "1.12.4",
+            "[http]\n  prom-read-auth-enabled = true # why\n",
+            "[http]\n  # prom-read-auth-enabled = true # why\n",
+        ),
+        (
+            "1.8.10",
+            "1.12.4",
+            "[[udp]]\nwriters = 4\n[[udp]]\nwriters = 2\n",
+            "[[udp]]\n# writers = 4\n[[udp]]\n# writers = 2\n",
+        ),
+        (
+            "1.8.10",
+            "1.12.4",
+            '[cluster] # mine\nwrite-timeout = "1m"\n',
+            '[coordinator] # mine\nwrite-timeout = "1m"\n',
+        ),
+        ("1.3.9", "1.4.3", "# last\n", "# last\n\n[ifql]\n  enabled = false\n"),
+        (
+            "0.11.1",
+            "1.8.10",
+            "[collectd]\nenabled = false\n[opentsdb]\n",
+            "[[collectd]]\nenabled = false\n[[opentsdb]]\n",
+        ),
+    ],
+)
+def test_only_the_lines_that_must_change_are_edited(source, target, before, after, newline):
+    text, expected = (f"# my comment\n{DIRECTORIES}{end}".replace("\n", newline) for end in (before, after))
+    result = merge(text, defaults(source), "# packaged\n" + DIRECTORIES, source, target, keep=True)
+    assert (result.text, result.is_kept) == (expected, False)
+
+
+def test_a_file_that_cannot_be_edited_is_merged():
+    text = "http.prom-read-auth-enabled = true\n" + DIRECTORIES
+    result = merge(text, defaults("1.8.10"), "# packaged\n" + DIRECTORIES, "1.8.10", "1.12.4", keep=True)
+    assert result.text == "# packaged\n" + DIRECTORIES
 
 
 def ids(result):
