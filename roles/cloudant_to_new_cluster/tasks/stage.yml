@@ -4,17 +4,9 @@
 
 # These databases can belong to another batch, and be in use.
 - name: Remove the validation exemptions of an interrupted run
-  dbfleet.upgrade.couchdb_replication:
-    source: "{{ cloudant_to_new_cluster_old }}"
-    target: "{{ cloudant_to_new_cluster_new }}"
-    databases: "{{ cloudant_to_new_cluster_scene.exempted }}"
-    in_use: "{{ cloudant_to_new_cluster_scene.exempted }}"
-    state: absent
-  when: cloudant_to_new_cluster_scene.exempted | length > 0
-  delegate_to: "{{ cloudant_db_delegate }}"
-  become: false
+  ansible.builtin.include_tasks: remove_exemptions.yml
   vars:
-    ansible_become: false
+    cloudant_to_new_cluster_exempted: "{{ cloudant_to_new_cluster_scene.exempted }}"
 
 # This shows that the new cluster reaches the old one and has the necessary rights.
 - name: Replicate the smallest database

@@ -1,4 +1,10 @@
 ---
+- name: Remove the validation exemptions of an interrupted run
+  ansible.builtin.include_tasks: remove_exemptions.yml
+  when: hostvars['localhost'].fleet_run.direction == 'recover'
+  vars:
+    cloudant_to_new_cluster_exempted: "{{ __cloudant_to_new_cluster_target.exempted | default([]) }}"
+
 - name: Check the cluster that applications use
   vars:
     __cloudant_to_new_cluster_state: "{{ cloudant_to_new_cluster_scene.state }}"
