@@ -27,7 +27,7 @@ package-none:
   action: Install the package of the running version.
 package-revision:
   severity: warning
-  meaning: The package differs only in its revision, so nothing is changed.
+  meaning: The package is an older revision of the installed version, so nothing is changed.
   action: Install it with the package manager.
 package-system:
   severity: blocker

@@ -107,9 +107,17 @@ package-product:
   severity: error
   meaning: The package contains another product.
   action: Set `fleet_package` to a matching package.
+package-pinned:
+  severity: blocker
+  meaning: An apt pin or a version lock forbids the target version, or would replace it at the next update.
+  action: Change the pin or lock, or accept the finding and change it afterwards.
+package-refused:
+  severity: error
+  meaning: The node's settings refuse the rpm, because it is not signed or has MD5 digests in FIPS mode.
+  action: Use a package that the node accepts.
 package-repository:
   severity: error
-  meaning: The node's repositories lack the target version, or their package is damaged.
+  meaning: The node's repositories lack the target version, or their package is damaged or fails `gpgcheck`.
   action: Update the package lists, or give the package as a file or URL.
 package-unchecked:
   severity: error
@@ -163,3 +171,15 @@ version-untested:
   severity: blocker
   meaning: The installed or target minor version is newer than any that the collection knows.
   action: Update the collection, or read the release notes and accept the finding.
+link-unsafe:
+  severity: blocker
+  meaning: A symbolic link of the service's user leads to another user's files. Package scripts can follow it as root; the collection does not.
+  action: Remove the link, or give it to root with `chown -h`.
+logrotate-removed:
+  severity: warning
+  meaning: The new rpm has no logrotate file, and the service logs to a file.
+  action: Save the old file, and put it back after the upgrade.
+service-file-dangling:
+  severity: error
+  meaning: An edited unit, drop-in or script uses a file that the new package does not have.
+  action: Use the packaged unit, or a copy of that file.

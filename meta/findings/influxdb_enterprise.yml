@@ -51,7 +51,7 @@ index-unchecked:
   action: Check the directory.
 key-readable:
   severity: error
-  meaning: 1.12 and later do not start with a private key that other users can read.
+  meaning: 1.12 and later do not start with a private key above mode 0600, or a certificate above 0644.
   action: Run `chmod 0600` on the key.
 member-missing:
   severity: error
@@ -125,3 +125,7 @@ verification-deferred:
   severity: warning
   meaning: Data nodes outside the run have another version, so the data cannot be verified yet.
   action: Finish with a run on the whole cluster.
+license-expired:
+  severity: blocker
+  meaning: The license has expired. A running node has a grace period of 14 days, but a restarted one only 4 hours.
+  action: Renew the license.

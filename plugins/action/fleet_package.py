@@ -11,6 +11,7 @@ import re
 from dataclasses import asdict
 from functools import partial
 from typing import Any
+from urllib.parse import urlsplit
 
 from ansible.plugins.action import ActionBase
 
@@ -27,6 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import signature
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import parse_checksum
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import Fetched, file_name, get, obtain
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package
@@ -49,10 +51,17 @@ ARGUMENTS: dict[str, Any] = {
             "repository": {"type": "str"},
             "sha256": {"type": "str"},
             "checksum": {"type": "str"},
+            "signing_key": {"type": "path"},
+            "signature": {"type": "str"},
             "ca_path": {"type": "path"},
             "validate_certs": {"type": "bool", "default": True},
         },
-        "mutually_exclusive": [("file", "url", "repository"), ("repository", "sha256", "checksum")],
+        "mutually_exclusive": [
+            ("file", "url", "repository"),
+            ("repository", "sha256", "checksum"),
+            ("repository", "signing_key"),
+        ],
+        "required_by": {"signature": "signing_key"},
         "required_one_of": [("file", "url", "repository")],
     },
     "cache_dir": {"type": "path", "default": "~/.cache/dbfleet"},
@@ -87,10 +96,17 @@ def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
         return {"changed": False, "source": "repository", "name": name}
     source = "url" if spec["url"] else "file"
     found = _obtain(spec, os.path.abspath(arguments["cache_dir"]), playbook_dir)
+    signer = _signer(spec, found.path, playbook_dir) if spec["signing_key"] else ""
     package = read_package(found.path, os.path.abspath(arguments["cache_dir"]))
     _check(package, arguments["expect_name"], arguments["expect_version"])
     verified = bool(spec["checksum"] or spec["sha256"])
-    return {"changed": found.downloaded, "source": source, "checksum_verified": verified, **_facts(package)}
+    return {
+        "changed": found.downloaded,
+        "source": source,
+        "checksum_verified": verified,
+        "signed_by": signer,
+        **_facts(package),
+    }
 
 
 def _package_name(name: str) -> str:
@@ -106,7 +122,7 @@ def _package_name(name: str) -> str:
 def _obtain(spec: dict[str, Any], cache_dir: str, playbook_dir: str) -> Fetched:
     """Locate or download the package, and verify its checksum if there is one."""
     url, text = spec["url"], spec["checksum"] or spec["sha256"]
-    verify = spec["validate_certs"] and (find_file(spec["ca_path"], playbook_dir) if spec["ca_path"] else True)
+    verify = _verification(spec, playbook_dir)
 
     def read_url(address: str) -> bytes:
         return b"".join(get(address, verify, _limits.METADATA))
@@ -114,12 +130,35 @@ def _obtain(spec: dict[str, Any], cache_dir: str, playbook_dir: str) -> Fetched:
     name = file_name(url) if url else os.path.basename(spec["file"] or "")
     checksum = parse_checksum(text, name, read_url) if text else None
     if url:
-        fetch = partial(get, verify=verify, limit=_limits.PACKAGE, require_tls=not checksum)
+        fetch = partial(get, verify=verify, limit=_limits.PACKAGE, require_tls=not checksum and not spec["signing_key"])
         return obtain(url, checksum, cache_dir, fetch)
     path = find_file(spec["file"] or "", playbook_dir)
     if checksum:
         checksum.verify(path, digest_of(path, checksum.algorithm))
     return Fetched(path, downloaded=False)
+
+
+def _verification(spec: dict[str, Any], playbook_dir: str) -> bool | str:
+    verify: bool | str = spec["validate_certs"] and (
+        find_file(spec["ca_path"], playbook_dir) if spec["ca_path"] else True
+    )
+    return verify
+
+
+def _signer(spec: dict[str, Any], path: str, playbook_dir: str) -> str:
+    """Verify the signature, by default the package's location with .asc, and return its key's fingerprint."""
+    url = urlsplit(spec["url"] or "")
+    source = spec["signature"] or (url._replace(path=url.path + ".asc").geturl() if spec["url"] else path + ".asc")
+    fetch = partial(get, verify=_verification(spec, playbook_dir), limit=_limits.METADATA)
+    content = b"".join(fetch(source)) if "://" in source else _read(source, playbook_dir)
+    return signature.verify(path, content, _read(spec["signing_key"], playbook_dir))
+
+
+def _read(name: str, playbook_dir: str) -> bytes:
+    try:
+        return _limits.METADATA.read(find_file(os.path.expanduser(name), playbook_dir))
+    except OSError as error:
+        raise FleetError(f"{name} cannot be read: {error.strerror}", remedy="Check signature and signing_key") from None
 
 
 def _check(package: Package, name: str | None, version: str | None) -> None:

@@ -15,11 +15,12 @@ _NUMBER = "(?:0|[1-9][0-9]{0,5})"
 _CANDIDATE = "(?:alpha|beta|rc|pre|dev|nightly)[.-]?[0-9]*|n[0-9]{8,12}"
 FORM = re.compile(
     "v?(?:" + _NUMBER + ":)?"  # the package epoch
-    "(?P<release>" + _NUMBER + r"(?:\." + _NUMBER + "){2,3})"
+    r"(?P<release>[01](?:\." + _NUMBER + "){3}|" + _NUMBER + r"(?:\." + _NUMBER + "){2})"  # Cloudant Local has four parts
+    r"(?:(?:\." + _NUMBER + "){1,2}(?=-[0-9]|~))?"  # Apache's rebuilds of CouchDB 3.2.1: 3.2.1.1-1.el8, 3.2.1.1~bookworm
     "(?:[-~._]?(?P<candidate>" + _CANDIDATE + "))?"
     "(?:[-_]c(?P<enterprise>" + _NUMBER + r"(?:\." + _NUMBER + "){2}))?"
     r"(?:\+[a-z][0-9a-z.]*)?"  # repacked sources: 1.1.1+dfsg1
-    "(?:-[0-9][0-9A-Za-z.+~]*)?"  # the package revision: 1.4.3-1, 1.4.3-1.el7, 1.6.4-1+deb10u1
+    "(?:-[0-9][0-9A-Za-z.+~_^]*)?"  # the package revision: 1.4.3-1, 2.4.22-3.el9_5.1, 1.6.4-1+deb10u1
     "(?:~(?!" + _CANDIDATE + r")[a-z]+)?\Z"  # the distribution: 3.4.3~bookworm
 )
 

@@ -48,6 +48,14 @@ options:
       sha256:
         description: The expected SHA-256, with or without the prefix C(sha256:). An alternative to O(package.checksum).
         type: str
+      signing_key:
+        description:
+          - A file on the controller with the OpenPGP public key that must have signed the package, binary or ASCII-armored.
+          - An expired or revoked key is refused. With a key, a URL needs neither a checksum nor TLS.
+        type: path
+      signature:
+        description: The file or URL of the detached signature. By default, that of the package with C(.asc) appended.
+        type: str
       ca_path:
         description: A file or directory of CA certificates to trust instead of the default ones.
         type: path
@@ -67,6 +75,7 @@ options:
     type: str
 requirements:
   - requests on the controller, with O(package.url)
+  - gpgv on the controller, with O(package.signing_key)
   - zstandard on the controller, for packages compressed with zstd
 attributes:
   action:
@@ -130,6 +139,15 @@ checksum_verified:
   description: Whether a checksum was given and matched.
   returned: for a file or URL
   type: bool
+signed_by:
+  description: The fingerprint of the key whose signature was verified; empty without O(package.signing_key).
+  returned: for a file or URL
+  type: str
+rpm_traits:
+  description: What a node's settings may refuse an rpm for, V(unsigned) and V(md5) (its file digests).
+  returned: for a file or URL
+  type: list
+  elements: str
 deb_members:
   description: The names of the control and data members of a .deb; empty for other formats.
   returned: for a file or URL

@@ -59,7 +59,13 @@ error:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import service_start, validate
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
 
 ARGUMENTS = {
     "service": {"type": "str", "default": "haproxy"},
@@ -69,12 +75,16 @@ ARGUMENTS = {
 }
 
 
+def answer(params):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    error = validate(params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"])
+    return {"changed": False, "valid": not error, "error": error}
+
+
 def main():
     # type: () -> None
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    params = module.params
-    error = validate(params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"])
-    module.exit_json(changed=False, valid=not error, error=error)
+    run(module, lambda: answer(module.params))
 
 
 if __name__ == "__main__":

@@ -32,6 +32,10 @@ options:
     description: Whether to read the shards. This makes the leader query every data node.
     type: bool
     default: true
+  license:
+    description: Whether to ask the data nodes of InfluxDB Enterprise when their license expires.
+    type: bool
+    default: false
   patience:
     description:
       - Seconds to retry while there is no leader, the meta nodes disagree, or a member reports no version.
@@ -212,6 +216,10 @@ shards:
         error:
           description: Why the replica cannot be read. A shard that was never written is C(not found).
           type: str
+license_expiry:
+  description: The earliest expiry that a data node reports in C(/debug/vars), in RFC 3339. Null if none does.
+  returned: with O(license)
+  type: str
 problems:
   description: Health problems. Empty for a healthy cluster.
   returned: success
@@ -274,6 +282,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 OPTIONS = {
     "shards": {"type": "bool", "default": True},
+    "license": {"type": "bool", "default": False},
     "patience": {"type": "int", "default": 30},
     "compare_since": {"type": "float"},
     "accept": {"type": "list", "elements": "str", "default": []},
@@ -283,11 +292,15 @@ SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 def answer(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    if params["compare_since"] is None:
-        return dict(read_cluster(params, MetaNode), changed=False)
-    found = read_cluster(dict(params, shards=True), MetaNode)
-    nodes, shards = data_nodes.DataNodes(params, found["members"]), [one for one in found["shards"] if one["database"] != INTERNAL]
-    return dict(found, changed=False, comparison=require_equal(nodes, shards, params["accept"], time.sleep, params["compare_since"]))
+    compares = params["compare_since"] is not None
+    found = dict(read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False)  # type: Dict[str, Any]
+    nodes = data_nodes.DataNodes(params, found["members"])
+    if params["license"]:
+        found["license_expiry"] = nodes.license_expiry()
+    if compares:
+        shards = [one for one in found["shards"] if one["database"] != INTERNAL]
+        found["comparison"] = require_equal(nodes, shards, params["accept"], time.sleep, params["compare_since"])
+    return found
 
 
 def main():

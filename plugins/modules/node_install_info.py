@@ -14,7 +14,8 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Checks dependencies, file conflicts, and that the files can be replaced. The package need not be on the node.
+  - Checks dependencies, file conflicts, pins, the service's files, and that files can be replaced.
+    The package need not be on the node.
   - Tests an empty package with the same relations, which it builds in a temporary directory.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
@@ -52,6 +53,22 @@ options:
     type: list
     elements: path
     default: []
+  directories:
+    description: Directories of the service in which root or the package's scripts will write. They are searched for unsafe links.
+    type: list
+    elements: path
+    default: []
+  service:
+    description: The service whose unit or init script must still work afterwards.
+    type: str
+  state_dir:
+    description: The collection's state directory, which need not exist.
+    type: path
+    default: /var/lib/dbfleet
+  keep_unit:
+    description: As for M(dbfleet.upgrade.node_swap).
+    type: bool
+    default: false
 seealso:
   - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package_info
@@ -143,6 +160,39 @@ diverted:
       description: The path that dpkg installs the file to.
       type: str
       sample: /usr/bin/influxd.distrib
+pins:
+  description: How an apt pin or a version lock opposes this version.
+  returned: on nodes with dpkg or rpm
+  type: list
+  elements: str
+refused:
+  description: The setting against each of the RV(dbfleet.upgrade.fleet_package#module:rpm_traits) that the node refuses.
+  returned: on nodes with dpkg or rpm
+  type: dict
+kept:
+  description: The unit or init script of O(service), if it stays in place of the package's.
+  returned: success
+  type: list
+  elements: str
+dangling:
+  description: Each C(file) of O(service) that stays, and names a C(path) that the new package no longer has.
+  returned: success
+  type: list
+  elements: dict
+unrotated:
+  description: The logrotate files that are removed although O(service) logs to a file.
+  returned: success
+  type: list
+  elements: str
+noexec:
+  description: Whether O(state_dir) is on a file system that is mounted noexec.
+  returned: success
+  type: bool
+unsafe_links:
+  description: An error for each symbolic link in O(replaced) and O(directories) that leads out of the files of its owner, who is not root.
+  returned: success
+  type: list
+  elements: str
 fixed:
   description: Files that cannot be replaced and directories that cannot be written.
   returned: success
@@ -153,7 +203,7 @@ fixed:
       description: The file or directory.
       type: str
     why:
-      description: V(mounted) for a file that is a mount point, V(immutable) for one with that attribute, V(read-only) for a file system.
+      description: V(mounted) for a mount point, V(immutable) for that attribute, V(read-only) or V(noexec) for a file system.
       type: str
 """
 
@@ -175,6 +225,10 @@ def main():
             "files": {"type": "list", "elements": "path", "default": []},
             "deb_members": {"type": "list", "elements": "str", "default": []},
             "replaced": {"type": "list", "elements": "path", "default": []},
+            "directories": {"type": "list", "elements": "path", "default": []},
+            "service": {"type": "str"},
+            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+            "keep_unit": {"type": "bool", "default": False},
             "binary": {"type": "path"},
         },
         supports_check_mode=True,

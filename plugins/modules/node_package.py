@@ -63,6 +63,9 @@ options:
   sha256:
     description: The published SHA-256. Required with O(src) and O(path), and checked for every source except V(installed).
     type: str
+  backup_id:
+    description: The change that the package is to roll back. It selects the revision of O(version) that the change began with.
+    type: str
   unpack:
     description: Also unpack the package into this directory, replacing its content.
     type: path
@@ -162,6 +165,8 @@ def stage(options, check_mode):
     """Return the result of the module."""
     binary = options.get("binary")
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"], binary=binary)
+    if options.get("backup_id") and not binary and not options["sha256"]:
+        wanted = staging.for_rollback(wanted, options["dest"], options["backup_id"], packages)
     sources = {
         "file": staging.File(options["path"], packages),
         "cache": staging.Cache(packages),
@@ -188,6 +193,7 @@ def main():
             "src": {"type": "path"},
             "path": {"type": "path"},
             "sha256": {"type": "str"},
+            "backup_id": {"type": "str"},
             "unpack": {"type": "path"},
             "binary": {"type": "path"},
         },

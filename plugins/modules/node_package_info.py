@@ -15,6 +15,7 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Downloads the package with C(apt-get), C(dnf), C(yum) or C(zypper), without refreshing the package lists, reads it and removes it.
+  - Takes the newest revision of O(version), and refuses an rpm that fails its repository's C(gpgcheck).
   - Returns the same metadata as M(dbfleet.upgrade.fleet_package).
   - Uses rpm if rpm installed the package, and otherwise deb.
 extends_documentation_fragment:
@@ -32,6 +33,10 @@ options:
   arch:
     description: Architecture of the package. Defaults to the node's.
     type: str
+  only_newer:
+    description: Download nothing, and return only RV(source) and RV(name), unless there is a newer revision than the installed one.
+    type: bool
+    default: false
 attributes:
   check_mode:
     support: full
@@ -124,6 +129,8 @@ def describe(options):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of the module."""
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
+    if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
+        return {"changed": False, "source": "repository", "name": wanted.name}
     return dict(repository.describe_candidate(wanted, packages), changed=False)
 
 
@@ -134,6 +141,7 @@ def main():
             "name": {"type": "str", "required": True},
             "version": {"type": "str", "required": True},
             "arch": {"type": "str"},
+            "only_newer": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

@@ -52,6 +52,11 @@ staged:
   returned: success
   type: list
   elements: dict
+footprint:
+  description: What the collection still has outside the state directory, each with C(kind) (file, process or package) and C(name).
+  returned: success
+  type: list
+  elements: dict
 space:
   description:
     - C(bytes) is the size of backups, snapshots and staged packages. C(exclusive_bytes) is the disk space not shared with live data.

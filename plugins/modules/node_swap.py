@@ -182,8 +182,9 @@ options:
   storage:
     description:
       - For InfluxDB 1.x. Keeps series files and indexes correct in both directions.
-      - From 1.11, disables the series file compaction in the packaged start scripts. This adds C(/etc/default/SERVICE.dbfleet), loaded by
-        a systemd drop-in or by a line in C(/etc/default/SERVICE). A rollback to an earlier version removes both.
+      - From 1.11 with tsi1, disables the series file compaction in the packaged start scripts. This adds
+        C(/etc/default/SERVICE.dbfleet), loaded by a systemd drop-in or by a line in C(/etc/default/SERVICE).
+        A rollback to an earlier version removes both.
       - A rollback moves compacted series files and incompatible tsi1 files aside, and the old version rebuilds them. Each database keeps
         its index type, unless the old version cannot build tsi1. RV(notes) name the databases and the result.
     type: dict
@@ -208,6 +209,10 @@ options:
         description: The configured index type. A database with shards of both types gets this one when its index is rebuilt.
         type: str
         default: inmem
+      compaction_guard:
+        description: V(false) leaves the compaction to the start script, and removes the files that disabled it.
+        type: bool
+        default: true
   metastore:
     description:
       - For InfluxDB 0.10 and 0.11, whose metastore later versions cannot read. After the stop, the new binary restores it from a backup,
@@ -564,6 +569,7 @@ STORAGE = {
     "from_version": {"type": "str", "required": True},
     "to_version": {"type": "str", "required": True},
     "index_version": {"type": "str", "default": "inmem"},
+    "compaction_guard": {"type": "bool", "default": True},
 }
 METASTORE = {
     "meta_dir": {"type": "path", "required": True},

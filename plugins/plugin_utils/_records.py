@@ -77,6 +77,7 @@ class NodeSummary(TypedDict, total=False):
     binary: str  # the server's path in an archive install
     instance: str  # distinguishes several servers on one machine
     package: Facts | None  # the target package
+    revision: list[str]  # the installed and the new package version, if they differ in nothing else
     path: str  # the upgrade path, if the versions do not determine it
     cluster: str
     rank: int  # lower ranks are changed first within a cluster

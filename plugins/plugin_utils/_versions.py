@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -69,6 +70,20 @@ def same(first: str, second: str) -> bool:
     if one is None or other is None:
         return first == second
     return (one.release, one.candidate) == (other.release, other.candidate)
+
+
+def revision_tag(package_version: str) -> str:
+    """Return what distinguishes the packages of one version, as part of a directory name: 1+deb12u4 for 2.6.12-1+deb12u4."""
+    text = package_version.rpartition(":")[2]
+    match = FORM.match(text)
+    rest = text[max(match.end(name) for name in ("release", "candidate", "enterprise")) :] if match else text
+    return re.sub(r"[^A-Za-z0-9+]+", ".", rest).strip(".") or "0"
+
+
+def revisions_of(change_id: str) -> tuple[str, str]:
+    """Return the revision tags in the id PATH-VERSION_TAG-VERSION_TAG. They are empty for a change of version."""
+    source, target = ["", "", *change_id.split("-")[1:]][-2:]
+    return source.partition("_")[2], target.partition("_")[2]
 
 
 def _numbers(text: str) -> Release:

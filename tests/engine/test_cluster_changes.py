@@ -116,7 +116,9 @@ def test_a_replica_that_is_served_from_deleted_files_does_not_count(cluster, nam
     result = call(cluster, name, address=address(good), state="absent", **arguments)
     assert (result.get("reason"), "files were deleted" in result.get("msg", "")) == ("last-copy", True)
     bad.restart()
-    assert not call(cluster, "shard", shard=1, address=address(bad), state="absent").get("msg")
+    if pattern != "db":  # the replica is still there, but empty
+        assert "influxdb_cluster_shard" in call(cluster, "rebalance", compare=True, truncate=False)["msg"]
+        assert call(cluster, "shard", shard=1, address=address(bad), state="absent")["changed"]
     assert not call(cluster, "rebalance", compare=True, truncate=False).get("msg")
     assert call(cluster, name, address=address(good), state="absent", **arguments)["changed"]
     assert values(bad) == list(range(100))

@@ -10,8 +10,9 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, leftovers, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, footprint, leftovers, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
@@ -36,4 +37,5 @@ def summarize(state_dir, accept):
         "lock_target": (lock.read(state_dir) or {}).get("target") or "",
         "staged": [{"name": record.get("name"), "version": record["version"]} for record in staged if "version" in record],
         "space": space,
+        "footprint": footprint.find(state_dir, run_command),
     }

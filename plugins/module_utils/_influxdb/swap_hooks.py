@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
@@ -39,28 +40,38 @@ def reindex_for(params, run_command):
 
 
 class StorageHooks(Hooks):
-    """Guards every version that would compact its series files, and resets indexes during a rollback."""
+    """Guards the tsi1 indexes of a version that would compact its series files, and resets indexes during a rollback."""
 
     def __init__(self, params, guard, copies_dir, run_command):
         # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
         self.old, self.new = _version(params, "from_version"), _version(params, "to_version")
         self.guard = guard
+        self._params = params
         self.copies_dir = copies_dir
         self.reindex = reindex_for(params, run_command)
 
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
         first = not os.path.exists(self.guard.functions)
-        changed = self.new >= COMPACTS_SINCE and self.guard.install()
+        if not self._needs_guard(self.new):
+            return self.guard.remove()
+        changed = self.guard.install()
         if changed and first:
             note("series file compaction at startup is disabled by {0}, loaded from {1}".format(self.guard.functions, self.guard.loader))
         return changed
 
     def restore_service(self, restarts):
         # type: (bool) -> bool
-        if self.old >= COMPACTS_SINCE and (restarts or self._was_guarded()):
+        if (restarts and self._needs_guard(self.old)) or (self.old >= COMPACTS_SINCE and self._was_guarded()):
             return self.guard.install()
         return self.guard.remove()
+
+    def _needs_guard(self, version):
+        # type: (Tuple[int, ...]) -> bool
+        """An inmem index is rebuilt at each start, so a compaction cannot corrupt it."""
+        if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
+            return False
+        return self._params["index_version"] == "tsi1" or bool(matches(os_path(self._params["data_dir"]), "*/*/*/index"))
 
     def _was_guarded(self):
         # type: () -> bool

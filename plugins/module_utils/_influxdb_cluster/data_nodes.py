@@ -64,6 +64,17 @@ class DataNodes(object):
         """Return the databases that a node knows."""
         return [row["name"] for row in connect(self._target(address)).query(u"SHOW DATABASES")]
 
+    def license_expiry(self):
+        # type: () -> Optional[str]
+        """Return the earliest expiry. InfluxDB Cluster has no license, and a node that is down has its own problem."""
+        found = []  # type: List[str]
+        for address in [name for name, one in self._members.items() if one["version"] and not is_open_cluster(one["version"])]:
+            try:
+                found += [row["values"].get("licenseExpiry") for row in self.statistics(address, "entitlements")]
+            except FleetError:
+                continue
+        return min([one for one in found if one] or [""]) or None
+
     def without_files(self, address, shards):
         # type: (str, List[Found]) -> Optional[Set[int]]
         """Return the ids of the shards that a node serves from deleted files, or None if its cluster port cannot be queried.

@@ -87,7 +87,7 @@ def _on_disk(pairs, deleted):
         raise FleetError(
             "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(first, number),
             "a replica on disk besides that of {0}".format(address),
-            "see the log of {0}. If the files are gone, restart it, remove its replica and rebalance".format(first),
+            "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(first),
             reason="last-copy",
         )
     return kept

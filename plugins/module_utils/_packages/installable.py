@@ -14,7 +14,9 @@ import io
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.execution import is_noexec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, service_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
@@ -24,6 +26,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+DPKG_SCRIPTS = "/var/lib/dpkg"
 READ_ONLY = 1  # ST_RDONLY of statvfs(3)
 FS_IOC_GETFLAGS = 0x80086601 if array.array("l").itemsize == 8 else 0x80046601
 IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
@@ -31,15 +34,20 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 
 def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return everything node_install_info reports. package: name, version, arch, relations, files; replaced: paths of files."""
+    """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
+    common = {"unsafe_links": links.unsafe(replaced + package.get("directories", [])), "kept": [], "dangling": [], "unrotated": []}  # type: Dict[str, Any]
+    common["noexec"] = is_noexec(package.get("state_dir") or "/")
     if package.get("binary"):
         targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
-        return {
-            "manager": "archive", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": unreplaceable(targets, [], mounts)
-        }
+        return dict(common, manager="archive", status="", unmet=[], displaced=[], diverted=[], fixed=unreplaceable(targets, [], mounts))
     manager = installed.package(package["name"], run)["manager"]
-    asked = rpm_dependencies if manager == "rpm" else deb_dependencies
-    return dict(asked.obstacles(package, run), manager=manager, fixed=unreplaceable(replaced, package["files"], mounts))
+    found = (rpm_dependencies if manager == "rpm" else deb_dependencies).obstacles(package, run)
+    fixed = unreplaceable(replaced, package["files"], mounts)
+    if manager == "dpkg" and is_noexec(DPKG_SCRIPTS):
+        fixed.append({"path": DPKG_SCRIPTS, "why": "noexec"})
+    if package.get("service"):
+        common.update(service_files.predict(package, manager, run))
+    return dict(common, manager=manager, fixed=fixed, **found)
 
 
 def unreplaceable(replaced, files, mounts):

@@ -12,13 +12,25 @@ import shutil
 import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+
+def has_newer_revision(wanted, packages):
+    # type: (staging.Wanted, Any) -> bool
+    """Return whether the repositories offer an update of the installed package within the wanted version."""
+    try:
+        present, offered = packages.installed(wanted.name)["version"], staging.Repository(packages).look(wanted, "")["version"]
+    except FleetError:
+        return False
+    # dnf's list has no epochs.
+    return is_newer(offered.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg")
 
 
 def describe_candidate(wanted, packages):
@@ -42,10 +54,9 @@ def describe_candidate(wanted, packages):
             size=record["size"],
         )
     except FleetError as error:
-        why = "The package {0} {1} for {2} is not available: {3}".format(
-            wanted.name, wanted.version, wanted.arch, str(error).rstrip(".")
-        )
-        remedy = packages.fresh + ", check that its sources hold the version, or give the package as a file"
+        problem, remedy = split_remedy(error)
+        why = "The package {0} {1} for {2} is not available: {3}".format(wanted.name, wanted.version, wanted.arch, problem)
+        remedy = remedy or packages.fresh + ", check that its sources hold the version, or give the package as a file"
         raise FleetError(why, None, remedy, reason="package-repository", why=why)
     finally:
         shutil.rmtree(directory)

@@ -23,38 +23,45 @@ import tempfile
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, run_state
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command, run_with_proxies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.rebuild import Archives
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import sort_key
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256"])
-"""version: the upstream version (1.3.9) or the package version (1.3.9-1); sha256: the published digest, or None."""
+Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256", "is_exact"])
+"""version: the upstream version (1.3.9) or the package version (1.3.9-1); sha256: the published digest, or None;
+is_exact: the version is that of a package, even if it has no revision."""
 
 TEMPORARY = ".package-"
 KEEPS_EDITS = "keeps_edits"
 """Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
+PERMITTED, CHECKED = "permitted", ("file", "repository")
+"""Key in a package's metadata: the node's rules for its source were applied. The sources that have such rules."""
+
 ANY_ARCH = ("all", "noarch")
 """The architectures of portable packages."""
 
 
-def wanted_here(name, version, arch=None, digest=None, run=run_command, binary=None):
-    # type: (str, str, Optional[str], Optional[str], Callable[[List[str]], Any], Optional[str]) -> Tuple[Any, Wanted]
+def wanted_here(name, version, arch=None, digest=None, run=None, binary=None):
+    # type: (str, str, Optional[str], Optional[str], Any, Optional[str]) -> Tuple[Any, Wanted]
     """Return the node's package format and the requested package. binary selects an archive install."""
     if binary:
-        return Archives(binary, run), Wanted(name, version, arch or installation.architecture(binary), digest)
+        return Archives(binary, run or run_command), Wanted(name, version, arch or installation.architecture(binary), digest, False)
+    run = run or run_with_proxies
     found = installed.package(name, run)
     if found["manager"] == "rpm":
-        return Rpms(run), Wanted(name, version, arch or found["arch"], digest)
-    return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest)
+        return Rpms(run), Wanted(name, version, arch or found["arch"], digest, False)
+    return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest, False)
 
 
 def unpack(path, directory, binary=None):
@@ -74,7 +81,13 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
 
     Raises FleetError with the reason no-rollback-package and each source's error in tried.
     """
-    kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms))
+    # A rebuilt package has no published digest. It must not pass for a new revision of its version.
+    takes_rebuilt = not wanted.sha256 or Installed.result in [source.result for source in sources] or _swap_is_unfinished(dest)
+    kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms), takes_rebuilt)
+    if kept and kept["source"] in set(CHECKED) & {source.result for source in sources} and not kept.get(PERMITTED):
+        kept = None  # staged by an earlier version, which did not apply the node's rules
+    if kept:
+        kept.pop(PERMITTED, None)
     if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
         return dict(kept, changed=False)
     if kept:  # rebuilt by an earlier version: rebuild it while that is still possible
@@ -105,7 +118,7 @@ def rebuild(name, dest, manager, records):
     """Stage an installed package anew. manager: dpkg or rpm; records: its Conffiles."""
     packages = (Rpms if manager == "rpm" else Debs)(records.run, records.root)  # type: Any
     found = packages.installed(name)
-    return take(Installed(packages), Wanted(name, found["version"], found["arch"], None), dest, packages)
+    return take(Installed(packages), Wanted(name, found["version"], found["arch"], None, True), dest, packages)
 
 
 def _swap_is_unfinished(dest):
@@ -115,16 +128,34 @@ def _swap_is_unfinished(dest):
     return swap is not None and swap["outcome"] not in ("swapped", "restored")
 
 
-def existing(dest, wanted, formats=(Debs, Rpms)):
-    # type: (str, Wanted, Any) -> Optional[Dict[str, Any]]
-    """Return the record of the requested package if dest has it intact, else None."""
-    for note in sorted(note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))):
-        record = _read_record(note)
-        path = note[: -len(".json")]
-        published = record and (wanted.sha256 in (None, record["sha256"]) or record["source"] == "rebuilt")
-        if published and matches(record, wanted) and os.path.isfile(path) and digest_of(path) == record["sha256"]:
-            return dict(record, path=path)
+def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
+    # type: (str, Wanted, Any, bool) -> Optional[Dict[str, Any]]
+    """Return the record of the requested package if dest has it intact, else None. The newest revision comes first."""
+    notes = [note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))]
+    records = [dict(record, path=note[: -len(".json")]) for note, record in zip(notes, map(_read_record, notes)) if record]
+    found = [record for record in records if matches(record, wanted)]
+    for record in sorted(found, key=lambda one: sort_key(one["version"], "rpm" if one["path"].endswith(".rpm") else "dpkg"), reverse=True):
+        is_published = wanted.sha256 in (None, record["sha256"]) or (record["source"] == "rebuilt" and takes_rebuilt)
+        if is_published and os.path.isfile(record["path"]) and digest_of(record["path"]) == record["sha256"]:
+            return record
     return None
+
+
+def for_rollback(wanted, dest, backup_id, packages):
+    # type: (Wanted, str, str, Any) -> Wanted
+    """Narrow a version to the revision that a change began with: the recorded one once it has begun, else the installed one."""
+    state_dir = os.path.dirname(os.path.normpath(dest))
+    recorded = read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json")).get("package", {}).get("version")
+    try:
+        present = packages.installed(wanted.name)["version"]
+    except FleetError:
+        present = None
+    swap = run_state.swap(state_dir) or {}
+    is_undone = swap.get("id") == backup_id and swap["outcome"] == "restored"
+    for version in filter(None, [present, recorded] if is_undone else [recorded, present]):
+        if matches({"name": wanted.name, "version": version, "arch": wanted.arch}, wanted):
+            return wanted._replace(version=version, is_exact=True)
+    return wanted
 
 
 def take(source, wanted, dest, packages):
@@ -139,7 +170,7 @@ def take(source, wanted, dest, packages):
         brought, digest = source.fetch(wanted, directory)
         record = dict(verify(brought, wanted._replace(sha256=digest), packages), source=source.result)
         path = os.path.join(dest, packages.file_name(record))
-        _write_record(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True}))
+        _write_record(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True, PERMITTED: True}))
         os.rename(brought, path)
         os.rename(os.path.join(directory, "note"), path + ".json")
     finally:
@@ -176,11 +207,9 @@ def matches(record, wanted):
     # type: (Dict[str, Any], Wanted) -> bool
     """Return whether name, version and arch are the requested ones."""
     version = record["version"]
-    return (
-        record["name"] == wanted.name
-        and wanted.version in (version, re.sub(r"^\d+:", "", version), _release.canonical(version), _release.number(version))
-        and record["arch"] in (wanted.arch,) + ANY_ARCH
-    )
+    spellings = [version, re.sub(r"^\d+:", "", version)]
+    spellings += [] if wanted.is_exact else [_release.canonical(version), _release.number(version)]
+    return record["name"] == wanted.name and wanted.version in spellings and record["arch"] in (wanted.arch,) + ANY_ARCH
 
 
 def _read_record(path):
@@ -220,6 +249,7 @@ class File(object):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
         require_digest(self.path, wanted.sha256)
         record = verify(self.path, wanted, self.packages)
+        self.packages.require_permitted(self.path)
         require_disk_space(dest, 0 if self._is_in(dest) else record["size"])
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 

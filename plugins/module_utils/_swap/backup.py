@@ -24,6 +24,7 @@ import shutil
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
 
@@ -89,7 +90,7 @@ class Backup(object):
             for number, entry in enumerate(facts["service"])
         ]
         taken = [self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)]
-        kept = [_to_keep(os.path.realpath(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
+        kept = [_to_keep(links.resolve(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
         tools.sync_tree(self.directory)
         noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=kept, tracks_edits=True)
         write_json(self._path("before.json"), noted, durable=True)
@@ -229,7 +230,7 @@ class Backup(object):
     def prepare(self, keep, now):
         # type: (List[str], float) -> None
         """Copy the settled files for a later swap, before which the caller turns clients away."""
-        paths, settled = [os.path.realpath(path) for path in keep], now - SETTLED
+        paths, settled = [links.resolve(path) for path in keep], now - SETTLED
         tools.remove_entry(self._ahead)
         make_dir(self._ahead)
         for number, path in enumerate(paths):
@@ -401,4 +402,5 @@ def _rename_once(path, aside):
     # type: (str, str) -> None
     """Rename a path unless that was done before; it then holds a possibly partial restore."""
     if os.path.lexists(path) and not os.path.lexists(aside):
-        os.rename(path, aside)
+        with links.inside(path) as source, links.inside(aside) as target:
+            os.rename(source, target)

@@ -146,6 +146,9 @@ class Forward(object):
 
     def service(self):
         # type: () -> Optional[bool]
+        if self.context.service_state.lost_files():
+            self.context.install([self.request.package.path])
+            self.journal.note("a script of the old package removed the service's files, so the new package was installed again")
         self.context.conffiles.finish(self.context.package_names(), rollback=False)
         if not self.restart_due:
             return False
@@ -176,6 +179,7 @@ class Forward(object):
         self.journal.attempt(self.copies.mark_started)
         self.node.service.extend_start_timeout(self.node.probe.timeout)
         self.node.service.reload()
+        self.node.service.require_programs()
         return True
 
     def stop(self):

@@ -225,6 +225,8 @@ class Rollback(object):
             self.node.service.release()
         self.node.service.extend_start_timeout(self.node.old_probe.timeout)
         self.node.service.reload()
+        if not self.untouched:
+            self.node.service.require_programs()
         return True
 
     def left(self):

@@ -14,7 +14,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 
 try:
@@ -50,7 +50,7 @@ def _restore_directory(entry):
     # type: (Dict[str, Any]) -> bool
     missing = not os.path.lexists(entry["path"])
     if missing:
-        os.mkdir(entry["path"], 0o700)
+        links.make_dirs(entry["path"], 0o700)
     return (not os.path.islink(entry["path"]) and files.restore_owner(dict(entry, below=False))) or missing
 
 
@@ -59,8 +59,8 @@ def _restore_pid_file(entry, processes):
     process = processes.process(entry["pid"])
     if os.path.lexists(entry["path"]) or process is None or process.ticks != entry["ticks"]:
         return False
-    with os.fdopen(os.open(entry["path"], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as stream:
-        stream.write("{0}\n".format(entry["pid"]))
+    with links.create(entry["path"]) as stream:
+        stream.write("{0}\n".format(entry["pid"]).encode("ascii"))
         os.fchown(stream.fileno(), entry["uid"], entry["gid"])
         os.fchmod(stream.fileno(), entry["mode"])
     return True

@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
@@ -65,7 +66,7 @@ class ServiceState(object):
         files = [path for path in self.node.service.files() if _is_persistent(path)]
         stayed = [entry["dest"] for entry in before.get("service", []) if entry["stays"]]
         named = self.request.folders + [entry["path"] for entry in before.get("folders", []) if entry["below"]]
-        directories = sorted({os.path.realpath(path) for path in named if os.path.isdir(path)})
+        directories = sorted({links.resolve(path) for path in named if os.path.isdir(path)})
         above = {os.path.dirname(path) for path in directories} - set(directories)
         return {
             "enabled": self.node.service.enabled(),
@@ -92,6 +93,15 @@ class ServiceState(object):
         # type: () -> bool
         return bool(self._saved.before())
 
+    def lost_files(self):
+        # type: () -> List[str]
+        """Return the packaged service files that the installation removed without a successor, as an rpm's %postun can."""
+        gone = [one["dest"] for one in self._saved.before().get("service", []) if not one["stays"] and not os.path.exists(one["dest"])]
+        if gone:
+            self.node.service.reload()
+        names = {os.path.basename(path) for path in (self.node.service.files() if gone else ()) if os.path.exists(path)}
+        return [path for path in gone if os.path.basename(path) not in names]
+
     def restore(self, back=False, fallback=False):
         # type: (bool, bool) -> List[str]
         """Undo the installation's changes and return the affected paths. back: the old package was installed.
@@ -104,10 +114,10 @@ class ServiceState(object):
             return self._restore_from(self.copies, self.copies.restore_service_files(include_packaged=back)) if is_usable else []
         saved = self._saved.before()
         for parent in [one for one in saved.get("parents", []) if not os.path.lexists(one["path"])]:  # the other package lacks it
-            os.makedirs(parent["path"], 0o700)
+            links.make_dirs(parent["path"], 0o700)
             tools.restore_owner(dict(parent, below=False))
         self._saved.tidy()
-        paths = [entry["dest"] for entry in saved["files"] + saved["service"] if entry.get("stays", True)]
+        paths = [entry["dest"] for entry in saved["files"] + saved["service"] if entry.get("stays", True)] + self.lost_files()
         changed = self._saved.restore_files([path for path in paths if not _was_edited_after_reboot(path, saved)])
         changed += self._remove_additions(saved)
         if back:
@@ -134,4 +144,6 @@ class ServiceState(object):
         changed += runtime.restore(before.get("runtime", []), self.node.processes)
         if before.get("enabled") is False and self.node.service.enabled():
             self.node.service.disable()
+        elif before.get("enabled") and self.node.service.enabled() is False:
+            self.node.service.enable()
         return changed

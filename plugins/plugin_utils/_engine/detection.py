@@ -12,6 +12,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.footprint import footprint
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import cluster_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves
@@ -61,6 +62,8 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "last": kept.get("last"),
         "rollback_removed": _rollback_removed(facts, node.get("version") or ""),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
+        "revision": list(node.get("revision") or ()),
+        "footprint": footprint(facts) if node else [],
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": facts["fleet_machine"] + node.get("instance", "") if facts.get("fleet_machine") else "",
@@ -80,7 +83,10 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
 def _rollback_removed(facts: Facts, version: str) -> bool:
     """Return whether the cleanup playbook removed the backup of the change that led to this version."""
     removed = read_note(facts.get("fleet_cleanup_record") or {}).get("changes", ())
-    return any(change.count("-") == 2 and change.endswith(f"-{release_number(version)}") for change in removed)
+    return any(
+        change.count("-") == 2 and change.split("-")[2].partition("_")[0] == release_number(version)
+        for change in removed
+    )
 
 
 def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups: Sequence[str] = ()) -> str:

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import (
     INMEM2TSI_SINCE,
     tsi_format_changes,
@@ -20,10 +22,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 
-def storage(node: Server, old: str, new: str) -> dict[str, str]:
+def storage(node: Server, old: str, new: str, guard: bool = True) -> dict[str, Any]:
     """Return the storage option of node_swap for an upgrade from old to new, or for its rollback."""
     settings = {name: node["settings"][name] for name in ("data_dir", "wal_dir", "index_version")}
-    return {**settings, "from_version": old, "to_version": new}
+    return {**settings, "from_version": old, "to_version": new, **({} if guard else {"compaction_guard": False})}
 
 
 def index_findings(node: Server, target: str) -> list[Finding]:

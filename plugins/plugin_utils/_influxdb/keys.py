@@ -4,7 +4,8 @@
 
 """The keys of influxd's configuration, and the versions that read them. The section of top-level keys is "".
 
-Source: the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4 (cmd/influxd/run/config.go).
+Source: the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4, and at master-1.x for 1.13
+(cmd/influxd/run/config.go).
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ FREE_SECTIONS = ("http.headers",)
 """Sections with user-defined keys."""
 
 FIRST: Release = (0, 10)
-LAST: Release = (1, 12)
+LAST: Release = (1, 13)
 """The range of versions that the table covers."""
 
 
@@ -112,6 +113,11 @@ TABLE = (
     Keys("data", "aggressive-points-per-block", since=(1, 12)),
     Keys("data", "max-concurrent-optimized-compactions", since=(1, 12, 1)),
     Keys("data", "tar-stream-buffer-size", since=(1, 12, 3)),
+    Keys(
+        "data",
+        "series-id-set-cache-max-size series-id-set-cache-target-hit-rate series-id-set-cache-shrink-conservatism",
+        since=(1, 13),
+    ),
     # From 1.0 on, [cluster] is read as if it were [coordinator] (influxdata/influxdb v1.0.0 cmd/influxd/run/config.go).
     Keys("cluster", "write-timeout", moved_to="coordinator"),
     Keys("cluster", "max-concurrent-queries query-timeout", since=(0, 12), moved_to="coordinator"),

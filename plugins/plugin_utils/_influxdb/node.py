@@ -9,7 +9,8 @@ from __future__ import annotations
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.unit import keeps_unit
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     swap_id,
     unfinished,
@@ -66,8 +67,14 @@ def configured(info: InfluxNode, config: Facts, path: str) -> InfluxNode:
         known = version if parse(version) else UNKNOWN
         node["settings"] = influxdb_settings.settings(slurp_text(config, path), info["environment"], known, path)
     except FleetError as error:
-        node["config_error"] = str(error)
-    return node
+        return {**node, "config_error": str(error)}
+    return {**node, "directories": package_directories(node), "keeps_unit": keeps_unit(node)}
+
+
+def package_directories(node: Server) -> list[str]:
+    """Return the directories in which root writes. The package's script follows links in the first two (chown -R -L)."""
+    own = [node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir") if name in node["settings"]]
+    return ["/var/lib/influxdb", "/var/log/influxdb", *own]
 
 
 def served_from(node: InfluxNode, folders: Facts, info: Facts) -> bool:

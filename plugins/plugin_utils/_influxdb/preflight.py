@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks i
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.indexes import index_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.rollback import reverted_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
@@ -58,7 +59,7 @@ def preflight(
         return _without_symptoms(check(facts, target))
     if parse(node["version"]) is None:  # the planner refuses an unknown version
         return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
-    if same(node["version"], target):
+    if is_current(node, target, offer):
         return (
             _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target) + reverted_findings(node)
         )

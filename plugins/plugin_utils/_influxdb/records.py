@@ -16,6 +16,8 @@ class Server(Node, total=False):
 
     config_path: str
     settings: Any  # see settings.settings(); None if the configuration is unusable
+    directories: list[str]  # those that package scripts change
+    keeps_unit: bool  # see unit.py
     shards: Facts  # from influxdb_shard_info
 
 

@@ -14,11 +14,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import k
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.node import SWAP_ID
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    is_at,
     recovery,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
 
 GUARDS_ACCESS = re.compile(r"auth|https|secret|bind", re.IGNORECASE)
 
@@ -30,7 +31,7 @@ def kept(node: InfluxNode, restores: bool = False) -> Recovery:
     """
     found = recovery(node, SWAP_ID)
     change = {} if found["unfinished"] else _unverified(node)
-    if change and same(change["source"], node["version"]):
+    if change and is_at(node, change, "source", node["version"]):
         found["last"] = None
         if restores:
             found["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
@@ -43,7 +44,7 @@ def unproved(node: InfluxNode, direction: str, restores: bool = False) -> dict[s
     A change that this run finishes or rolls back is verified as part of that.
     """
     change = _unverified(node)
-    is_undone = change and direction == "rollback" and (restores or same(change["target"], node["version"]))
+    is_undone = change and direction == "rollback" and (restores or is_at(node, change, "target", node["version"]))
     return {} if node["resume"] or not node.get("server") or is_undone else change
 
 

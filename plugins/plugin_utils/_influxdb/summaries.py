@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks i
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
+    revision_facts,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Verification
@@ -28,6 +29,7 @@ def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSu
         "package_manager": node["package"].get("manager") or "",
         "binary": node["package"].get("binary", ""),
         "package": package_facts(package),
+        **revision_facts(node, package),
         "cluster": cluster,
         "rank": rank,
         "stages_rollback": bool(node["settings"]),

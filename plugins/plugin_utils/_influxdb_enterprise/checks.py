@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
@@ -20,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterpri
     product,
     rewrites_metadata,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
@@ -37,7 +39,6 @@ SEVERITIES: Mapping[str, Severity] = {
 
 CHECKS_KEYS = (1, 12)
 """From this version on, a node inspects the mode of its private key (InfluxDB 1.12.3, pkg/tlsconfig/certconfig.go)."""
-FORBIDDEN_KEY_BITS = 0o177
 
 NEEDS_SECRET = (1, 6, 4)
 """From this version of InfluxDB Enterprise on, a meta node with authentication does not start without a shared secret."""
@@ -74,10 +75,11 @@ def preflight(
     if "problems" not in cluster:
         advice = "undo the interrupted change with the playbook dbfleet.upgrade.recover" if interrupted else ""
         return [*found, refused("cluster-unchecked", cluster, advice)]
+    restarts = not resume and not (is_upgrade and is_current(node, target, package))
     return [
         *found,
         *_check_members(node, cluster, hosts),
-        *([] if resume or (is_upgrade and same(node["version"], target)) else _check_restart(node, cluster, handoff)),
+        *([*_check_restart(node, cluster, handoff), *_check_license(node, cluster)] if restarts else []),
         *of_cluster(cluster, {name for one in interrupted for name in _names(one)}),
         # Queues are expected while an interrupted data node is down.
         *([] if any(one["kind"] == DATA for one in interrupted) else _check_handoff(handoff)),
@@ -158,23 +160,20 @@ def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
 
 
 def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
-    """Return a finding if the target would reject the mode of the private key. result is that of stat, {} or skipped without HTTPS."""
-    mode = (result.get("stat") or {}).get("mode")
-    if (
-        not release(node["version"]) < CHECKS_KEYS <= release(target)
-        or not mode
-        or not int(mode, 8) & FORBIDDEN_KEY_BITS
-    ):
+    """Return a finding for each TLS file whose mode the target rejects. result is that of stat, in a loop or for the API's key."""
+    if release(target) < CHECKS_KEYS:
         return []
-    key = node["settings"]["http"]["key"]
-    return [
-        finding(
-            "key-readable",
-            "error",
-            f"Other users can read the private key {key} (mode {mode}), and {target} does not start with such a key",
-            f"chmod 0600 {key}, and check that it belongs to the user of the service",
-        )
-    ]
+    found = []
+    for one in result.get("results", [result]):
+        path, mode = one.get("item") or node["settings"]["http"]["key"], (one.get("stat") or {}).get("mode", "0")
+        limit = node["settings"].get("tls_limits", {path: 0o600}).get(path, 0o777)
+        if int(mode, 8) & 0o777 & ~limit:
+            message = f"{path} has mode {mode}, and {target} does not start with one above {limit:04o}"
+            remedy = (
+                f"chmod {limit:04o} {path} and give it to the service's user, or set https-insecure-certificate = true"
+            )
+            found.append(finding("key-readable", "error", message, remedy))
+    return found
 
 
 def of_backup(result: Facts) -> list[Finding]:
@@ -232,6 +231,15 @@ def _check_restart(node: EnterpriseNode, cluster: Facts, handoff: Facts) -> list
         "set enabled = true in [hinted-handoff] and restart these nodes, or stop all writers and accept the finding"
     )
     return [finding("handoff-disabled", "blocker", message, remedy)]
+
+
+def _check_license(node: EnterpriseNode, cluster: Facts) -> list[Finding]:
+    """A running node has 14 days after a failed license check, but one that starts has 4 hours (the manual's "license-key")."""
+    expiry = cluster.get("license_expiry")
+    if not expiry or parse_time(expiry) > node["machine"]["time"] * 10**9:
+        return []
+    message = f"The license expired on {expiry[:10]}. A node that restarts without a valid one works for only 4 hours"
+    return [finding("license-expired", "blocker", message, "renew the license, and load it on every node")]
 
 
 def of_cluster(cluster: Facts, interrupted: set[str]) -> list[Finding]:

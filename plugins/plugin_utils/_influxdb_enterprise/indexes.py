@@ -18,9 +18,9 @@ def _changes_engine(node: EnterpriseNode) -> bool:
     return node["kind"] == DATA and product(node) != "influxdb_cluster"
 
 
-def storage(node: EnterpriseNode, old: str, new: str) -> dict[str, str]:
+def storage(node: EnterpriseNode, old: str, new: str, guard: bool = True) -> Facts:
     """Return the storage option of node_swap, or {} if the node needs none."""
-    return indexes.storage(node, old, new) if _changes_engine(node) else {}
+    return indexes.storage(node, old, new, guard) if _changes_engine(node) else {}
 
 
 def index_findings(node: EnterpriseNode, shards: Facts, target: str, direction: str) -> list[Finding]:

@@ -16,17 +16,19 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import n
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import settings as influxdb_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.keys import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import EnterpriseNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.unit import keeps_unit
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
     package_facts,
     read_note,
     recovery,
+    revision_facts,
     swap_id,
     unfinished,
     unverified,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Recovery, Verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurp_text
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, revisions_of, same
 
 META, DATA = "meta", "data"
 OTHER = {META: DATA, DATA: META}
@@ -73,6 +75,7 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: F
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }
+    node = {**node, "directories": influxdb.package_directories(node), "keeps_unit": keeps_unit(node)}
     return node if resume or not _was_stopped_for_rollback(info) else {**node, "resume": kept(node)["last"]}
 
 
@@ -86,7 +89,8 @@ def _settings(info: EnterpriseNode, text: str, installed: str, path: str) -> dic
     found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), info["environment"], release(installed))
     if info["kind"] == DATA:
         settings = influxdb_settings.settings(text, info["environment"], installed, path)
-        return {**settings, "meta_https": found.flag((META, "meta-tls-enabled"), False)}
+        limits = mode_limits(found, ("http", "cluster"))
+        return {**settings, "meta_https": found.flag((META, "meta-tls-enabled"), False), "tls_limits": limits}
     certificate = found.text((META, "https-certificate"), "")
     return {
         "http": {
@@ -95,10 +99,24 @@ def _settings(info: EnterpriseNode, text: str, installed: str, path: str) -> dic
             "certificate": certificate,
             "key": found.text((META, "https-private-key"), certificate),
         },
+        "tls_limits": mode_limits(found, (META,)),
         "meta_dir": found.text((META, "dir"), PATHS[META, "dir"]),
         "auth": found.flag((META, "auth-enabled"), False),
         "secret": bool(found.text((META, "internal-shared-secret"), "")),
     }
+
+
+def mode_limits(found: influxdb_settings.Lookup, sections: Sequence[str]) -> dict[str, int]:
+    """Return the widest mode that 1.12 accepts for each TLS file of these sections. A key can be in the certificate's file."""
+    limits: dict[str, int] = {}
+    for section in sections:
+        if found.flag((section, "https-enabled"), False) and not found.flag(
+            (section, "https-insecure-certificate"), False
+        ):
+            certificate = found.text((section, "https-certificate"), "/etc/ssl/influxdb.pem")
+            limits.setdefault(certificate, 0o644)
+            limits[found.text((section, "https-private-key"), certificate)] = 0o600
+    return limits
 
 
 def product(node: EnterpriseNode) -> str:
@@ -208,6 +226,7 @@ def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direc
         "package_manager": node["package"]["manager"] or "",
         "binary": node["package"].get("binary", ""),
         "package": package_facts(package),
+        **revision_facts(node, package),
         "instance": node["kind"] if node.get("combined") else "",
         "cluster": cluster,
         "compared_with_cluster": node["kind"] == DATA,
@@ -289,11 +308,20 @@ def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -
     """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one."""
     changes = {one["name"]: one["backup_id"] for one in plan["nodes"] if one["state"] == "upgrade"}
     found = []
+    if any(_awaits_revision(hostvars[host], changes[host]) for host in hosts if host in changes):
+        return []
     for host in hosts:
         node: Any = hostvars[host].get("influxdb_enterprise_node") or {}
         if node.get("kind") == DATA:
             found.append({"host": host, "id": changes.get(host) or unproved(node).get("id", "")})
     return [one for one in found if one["id"]]
+
+
+def _awaits_revision(facts: Facts, change: str) -> bool:
+    """A cluster reports one version throughout a change of revision, so the versions do not show which data node is the last."""
+    return (
+        any(revisions_of(change)) and facts["influxdb_enterprise_node"]["kind"] == DATA and not facts.get("fleet_swap")
+    )
 
 
 def unproved(node: EnterpriseNode) -> dict[str, Any]:

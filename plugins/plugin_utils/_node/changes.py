@@ -9,9 +9,18 @@ from __future__ import annotations
 import base64
 import json
 import re
-from typing import Any
+from typing import Any, Literal
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Node, NodeInfo, Recovery
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Change,
+    Facts,
+    Node,
+    NodeInfo,
+    NodeSummary,
+    Recovery,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of, same
 
 PACKAGE = ("name", "version", "arch", "sha256", "size")
 """The package fields in plans and reports."""
@@ -26,8 +35,46 @@ def read_note(result: Facts) -> dict[str, Any]:
 
 
 def swap_id(*paths: str) -> re.Pattern[str]:
-    """Return the pattern of these paths' swap ids: PATH-FROM-TO."""
-    return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-]+)-(?P<target>[^-]+)$")
+    """Return the pattern of these paths' swap ids: PATH-FROM-TO, where both versions can have a revision (VERSION_REVISION)."""
+    return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")
+
+
+def revision(node: Facts, offer: Facts) -> list[str]:
+    """Return the installed and the offered package version if the run changes only the revision, or else []."""
+    installed, offered = node["package"].get("version") or "", offer.get("package_version") or ""
+    if node.get("resume"):
+        return [installed, offered] if any(revisions_of(node["resume"].get("id", ""))) else []
+    manager = node["package"].get("manager")
+    is_update = manager in ("dpkg", "rpm") and offer.get("manager", manager) == manager and same(installed, offered)
+    return (
+        [installed, offered]
+        if is_update and same(node["version"], offered) and is_newer(offered, installed, manager)
+        else []
+    )
+
+
+def revision_facts(node: Facts, offer: Facts) -> NodeSummary:
+    """Return the key revision of a node's summary, if it has one."""
+    found = revision(node, offer)
+    return {"revision": found} if found else {}
+
+
+def is_current(node: Facts, target: str, offer: Facts) -> bool:
+    """Return whether a node has nothing to upgrade."""
+    return same(node["version"], target) and not revision(node, offer)
+
+
+def is_at(node: Facts, change: Facts, side: Literal["source", "target"], version: str) -> bool:
+    """Return whether a node that runs a version is on one side of a change."""
+    tag = revisions_of(change["id"])[side == "target"]
+    return same(change[side], version) and (not tag or tag == revision_tag(node["package"].get("version") or ""))
+
+
+def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change | None:
+    """Return the finished change that led to the installed package. A new revision came after the upgrade to its version."""
+    changes = [_change(match) for match in map(pattern.match, node["state"]["backups"]) if match]
+    found = [one for one in changes if is_at(node, one, "target", version)]
+    return max(reversed(found), key=lambda one: any(revisions_of(one["id"])), default=None)
 
 
 def _change(match: re.Match[str]) -> Change:
@@ -56,15 +103,9 @@ def unverified(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
 
 def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
     """Return the unfinished change, the last finished one, and whether the node is locked."""
-    ids = [
-        name
-        for name in node["state"]["backups"]
-        if (match := pattern.match(name)) and match["target"] == node["version"]
-    ]
-    last = pattern.match(ids[-1]) if ids else None
     return {
         "unfinished": node["resume"],
-        "last": _change(last) if last else None,
+        "last": last_change(node, pattern, node["version"]),
         "locked": node["state"]["lock"] is not None,
     }
 

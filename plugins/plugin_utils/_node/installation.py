@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
@@ -18,6 +19,7 @@ _REMEDIES: Mapping[str, str] = {
     " or whatever mounts it; a directory may be a mount",
     "immutable": "chattr -i {path}",
     "read-only": "mount its file system for writing: mount -o remount,rw $(stat -c %m {path})",
+    "noexec": "allow it for the run, as your apt hooks do: mount -o remount,exec $(stat -c %m {path})",
 }
 """Remedies for a file or directory that cannot be replaced."""
 
@@ -25,9 +27,14 @@ _FIXED: Mapping[str, str] = {
     "mounted": "{path} is a mount point and cannot be replaced",
     "immutable": "{path} is immutable (chattr +i)",
     "read-only": "{path} is on a read-only file system",
+    "noexec": "{path} is mounted noexec, so dpkg cannot run package scripts",
 }
 
 
+_REFUSED: Mapping[str, tuple[str, str]] = {
+    "unsigned": ("is not signed", "use a signed package, or sign it with a key that the node trusts (rpmsign)"),
+    "md5": ("has MD5 file digests", "use a package with SHA-256 digests"),
+}
 _TOOLS: Mapping[str, tuple[str, str]] = {
     "dpkg": ("apt-get update && apt-get install {0}", "apt-get remove {0}"),
     "rpm": ("yum install {0} (zypper install {0} on SUSE)", "rpm -e {0}"),
@@ -40,8 +47,8 @@ def of_repositories(offer: Facts) -> list[Finding]:
     if "why" not in offer:
         return []
     remedy = (
-        "refresh the node's package lists (apt-get update, yum makecache or zypper refresh),"
-        " or give the package as a file or URL"
+        split_remedy(offer.get("msg", ""))[1]
+        or "refresh the node's package lists, or give the package as a file or URL"
     )
     return [finding("package-repository", "error", offer["why"], remedy)]
 
@@ -80,11 +87,36 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
         *(_check_compression(members, offer) for members in found.get("unreadable", ())),
         *(_check_displaced(package, one) for one in found["displaced"]),
         *(_check_diverted(one) for one in found["diverted"]),
+        *_check_rules(package, found, offer),
+        *_check_service_files(package, found),
+        *(finding("link-unsafe", "blocker", *split_remedy(error)) for error in found.get("unsafe_links", ())),
         *(
             finding("file-fixed", "error", _FIXED[one["why"]].format(**one), _REMEDIES[one["why"]].format(**one))
             for one in found["fixed"]
         ),
     ]
+
+
+def _check_rules(package: str, found: Facts, offer: Facts) -> Iterator[Finding]:
+    """A package from a repository has passed that repository's rule when it was downloaded."""
+    for trait in [one for one in offer.get("rpm_traits", ()) if one in found.get("refused", {})]:
+        problem, remedy = _REFUSED[trait]
+        yield finding("package-refused", "error", f"{package} {problem}, and {found['refused'][trait]}", remedy)
+    for pin in () if found["status"].startswith("hold ") else found.get("pins", ()):
+        remedy = "change the pin or lock to the new version, or add package-pinned to fleet_accept and do so afterwards"
+        yield finding("package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy)
+
+
+def _check_service_files(package: str, found: Facts) -> Iterator[Finding]:
+    for one in found.get("dangling", ()):
+        message = f"{one['file']} was edited and stays, but it uses {one['path']}, which {package} does not have"
+        remedy = (
+            "restore the packaged file and move your settings to a drop-in, or copy the script to a path of your own"
+        )
+        yield finding("service-file-dangling", "error", message, remedy)
+    for path in found.get("unrotated", ()):
+        message = f"{package} removes {path}, but the service still logs to a file"
+        yield finding("logrotate-removed", "warning", message, "save it now, and put it back afterwards")
 
 
 def _check_compression(members: str, offer: Facts) -> Finding:

@@ -40,6 +40,8 @@ class Package:
     system: str = ""
     deb_members: str = ""
     """Names of the control and data members of a .deb, whose suffixes give their compression."""
+    rpm_traits: list[str] = field(default_factory=list)
+    """What a node's rules may refuse an rpm for: unsigned, md5."""
     defaults: str = ""
     """Text of DEFAULTS."""
     scripts: list[str] = field(default_factory=list)

@@ -45,6 +45,7 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         relations=about.relations,
         files=tuple(about.files),
         conffiles={name: text for name, text in conffiles.items() if name in about.conffiles},
+        rpm_traits=rpm_file.traits(signature, header),
         defaults=conffiles.get(DEFAULTS, ""),
     )
 

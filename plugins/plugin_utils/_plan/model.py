@@ -217,6 +217,8 @@ class Node:
     reachable: bool
     reason: str
     hooks: tuple[tuple[str, str], ...]
+    revision: tuple[str, ...] = ()
+    footprint: tuple[str, ...] = ()
 
 
 def _read_hooks(data: Reader | None) -> tuple[tuple[str, str], ...]:
@@ -255,6 +257,8 @@ def read_node(entry: Any) -> Node:
         rollback_removed=data.flag("rollback_removed", False),
         findings=tuple(mark_accepted(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
         hooks=_read_hooks(data.part("hooks")),
+        revision=tuple(data.texts("revision")),
+        footprint=tuple(data.texts("footprint")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -310,6 +314,7 @@ class PlannedNode:
     backup_id: str = ""
     package: Package | None = None
     hooks: tuple[tuple[str, str], ...] = ()
+    footprint: tuple[str, ...] = ()
 
     def to_dict(self) -> dict[str, Any]:
         """Write the node for JSON."""
@@ -321,6 +326,7 @@ class PlannedNode:
             "wave": self.wave or None,
             "hooks": dict(self.hooks),
             "after": list(self.after),
+            "footprint": list(self.footprint),
             "steps": [asdict(step) for step in self.steps],
         }
 
@@ -368,6 +374,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         disk_needed=data.number("disk_needed"),
         snapshot_bytes=data.number("snapshot_bytes"),
         hooks=_read_hooks(data.part("hooks")),
+        footprint=tuple(data.texts("footprint")),
         backup_id=data.text("backup_id"),
         package=read_package_facts(data.part("package")),
     )

@@ -31,7 +31,7 @@ def _series(major: int, first: int, last: int) -> tuple[Release, ...]:
 
 # InfluxDB OSS 1.9 and 1.10 were never published: 1.11.7 is the first public version after 1.8.10 (InfluxDB v1 release notes).
 KNOWN: Mapping[str, tuple[Release, ...]] = {
-    "influxdb": (*_series(0, 7, 13), *_series(1, 0, 8), (1, 11), (1, 12)),
+    "influxdb": (*_series(0, 7, 13), *_series(1, 0, 8), *_series(1, 11, 13)),
     "influxdb_enterprise": _series(1, 0, 12),
     "influxdb_cluster": _series(1, 0, 2),
     "cloudant": ((1, 0), (1, 1)),
@@ -56,8 +56,8 @@ _ENTERPRISE = Note(
     "Take a backup of your own first (influxd-ctl backup)."
 )
 _NO_COMPACTION = Note(
-    "From 1.11, packaged start scripts can compact the series files, which can corrupt tsi1 indexes. The upgrade "
-    "disables that step (/etc/default/influxdb.dbfleet) and leaves the indexes as they are.",
+    "From 1.11, packaged start scripts can compact the series files, which can corrupt tsi1 indexes. On nodes with tsi1, the "
+    "upgrade disables that step and leaves the indexes as they are.",
     (1, 11),
 )
 _NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3,)))
@@ -113,6 +113,12 @@ PATHS: tuple[Path, ...] = (
                 "InfluxData calls 1.8 to 1.11 a large jump and advises testing it on a copy of the node first.", (1, 11)
             ),
             _NO_COMPACTION,
+            # influxdata/influxdb#27312
+            Note(
+                "From 1.13, more INFLUXDB_* variables take effect, such as those for TLS ciphers and additional inputs. "
+                "1.13 was tested with a build of the vendor's development branch, not with its release.",
+                (1, 13),
+            ),
         ),
     ),
     Path(
@@ -475,7 +481,7 @@ GAPS: tuple[Gap, ...] = (
         Span((0, 12), (0, 13)),
         Span((0, 12), (0, 13)),
         "There is no upgrade path that ends before 1.0",
-        f"Choose a target from 1.0 to 1.12 {_RUN_AGAIN}",
+        f"Choose a target from 1.0 to 1.13 {_RUN_AGAIN}",
     ),
     Gap(
         "influxdb_enterprise",

@@ -39,7 +39,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import Nothing, Refusal, resolve
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import (
+    Nothing,
+    Refusal,
+    resolve,
+    revision_path,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.rollback import (
     plan_rollback,
     refuse_without_backup,
@@ -52,6 +57,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.schedule imp
     schedule,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import decide, names
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of
 
 
 def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS) -> Plan:
@@ -100,6 +106,8 @@ def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> tuple[Pla
     resolved = _resolve(node, options, paths)
     if isinstance(resolved, Refusal):
         return _refused(node, options, resolved)
+    if isinstance(resolved, Nothing) and node.revision:
+        return _revised(node, options, paths)
     if isinstance(resolved, Nothing):
         reason = f"It already runs {node.target_version}"
         return plan_entry(node, options, NOTHING, reason), list(node.findings)
@@ -148,9 +156,28 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
         snapshot_bytes=node.snapshot_bytes,
         backup_id=f"{path.id}-{number(node.version)}-{number(node.target_version)}",
         package=node.package,
+        footprint=node.footprint,
     )
     found = [*path_findings(node, path), *node_findings(node, path), *package_findings(node, path)]
     return planned, [*node.findings, *(mark_accepted(finding, node.accept) for finding in found)]
+
+
+def _revised(node: Node, options: Options, paths: Sequence[Path]) -> tuple[PlannedNode, list[Finding]]:
+    """Plan the change to another package of the same version, on the path that upgrades within that version's range."""
+    installed, offered = node.revision
+    path = revision_path(node.product, node.version, paths)
+    if path is None:
+        return _refused(node, options, Refusal(f"No path stays on {node.version}", "Choose a later version"))
+    version = number(node.version)
+    change = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(offered)}"
+    reason = f"New package revision: {installed} to {offered}"
+    if node.unfinished:
+        change, reason = node.unfinished.id, "It finishes an interrupted change of the package revision"
+        if offered and revisions_of(change)[1] != revision_tag(offered):
+            remedy = "Finish it with the same package, or undo it with the playbook dbfleet.upgrade.recover"
+            return _refused(node, options, Refusal(f"The change {change} is unfinished", remedy))
+    planned, findings = _upgraded(node, options, path)
+    return replace(planned, backup_id=change, reason=reason), findings
 
 
 def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, ...]:

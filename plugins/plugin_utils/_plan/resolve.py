@@ -56,6 +56,17 @@ def resolve(
     return _explain_gap(product, start, target, rows)
 
 
+def revision_path(product: str, version: str, paths: Sequence[Path] = PATHS) -> Path | None:
+    """Return the in-place path that both starts and ends at a version."""
+    found = parse(version)
+    rows = [
+        path
+        for path in paths
+        if found and path.product == product and not path.to_product and found.release in path.from_range
+    ]
+    return next((path for path in rows if found and any(found.release in span for span in path.to_ranges)), None)
+
+
 def _is_at_target(product: str, start: Version, target: Version, rows: Sequence[Path]) -> bool:
     moves = all(path.to_product for path in rows) or (product == "influxdb" and bool(target.enterprise))
     return start.order == target.order and not moves

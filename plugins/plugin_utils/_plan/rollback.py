@@ -24,6 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     refuse,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Step
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
 
 
 def plan_rollback(node: Node, options: Options) -> PlannedNode:
@@ -45,14 +46,28 @@ def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], opti
     reason = "It already runs its cluster's rollback target"
     return [
         plan_entry(node, options, NOTHING, reason)
-        if plan.state == UPGRADE and not node.unfinished and (node.cluster, number(node.version)) in reached
+        if plan.state == UPGRADE and not node.unfinished and _has_reached(node, plan.backup_id, reached)
         else plan
         for plan, node in zip(planned, nodes, strict=True)
     ]
 
 
 def _rollback_targets(planned: Sequence[PlannedNode]) -> set[tuple[str, str]]:
-    return {(node.cluster, number(node.to_version)) for node in planned if node.state == UPGRADE}
+    changing = [node for node in planned if node.state == UPGRADE]
+    return {(node.cluster, _name(node.to_version, revisions_of(node.backup_id)[0])) for node in changing}
+
+
+def _name(version: str, revision: str) -> str:
+    return f"{number(version)} {revision}".rstrip()
+
+
+def _has_reached(node: Node, change: str, targets: set[tuple[str, str]]) -> bool:
+    """A node whose last change was not one of revision has the first revision of its version."""
+    revision = revisions_of(change)[1]
+    names = {name for cluster, name in targets if cluster == node.cluster}
+    if revision:
+        return bool(names & {_name(node.version, ""), _name(node.version, revision)})
+    return number(node.version) in {name.partition(" ")[0] for name in names}
 
 
 def refuse_without_backup(
@@ -69,7 +84,7 @@ def refuse_without_backup(
             "Stay on this version, or restore the node from your own backup",
         )
         for plan, node in zip(planned, nodes, strict=True)
-        if plan.state == NOTHING and node.rollback_removed and (node.cluster, number(node.version)) not in reached
+        if plan.state == NOTHING and node.rollback_removed and not _has_reached(node, "", reached)
     ]
     return refuse(planned, found), found
 
@@ -85,8 +100,10 @@ def _with_change(planned: PlannedNode, change: Change) -> PlannedNode:
             one_way=True,
             steps=(Step("finish the change", False), Step("compare the data")),
         )
+    source, target = revisions_of(change.id)
     return replace(
         planned,
+        reason=planned.reason or (f"Package revision {target} to {source}" if source else ""),
         from_version=change.target,
         to_version=change.source,
         path=planned.role,

@@ -45,11 +45,25 @@ def table(plan: Plan, with_reason: bool = True) -> str:
         lines += ["", *_wrapped(f"Snapshot space: {space}.", "", "  ")]
     for severity in SEVERITIES:
         lines += _findings(severity, [finding for finding in plan.findings if finding.severity == severity])
+    lines += _footprint(plan.nodes)
     if plan.notes:
         lines += ["", "Notes"]
         lines += [line for note in plan.notes for line in _wrapped(note, "  - ", "    ")]
     lines += ["", *_wrapped(f"Verdict: {plan.verdict}. {plan.verdict_reason if with_reason else ''}", "", "  ")]
     return "\n".join(lines)
+
+
+def _footprint(nodes: Sequence[PlannedNode]) -> list[str]:
+    """List each item once, under the nodes that have it."""
+    owners: dict[str, list[str]] = {}
+    for node in nodes:
+        for item in node.footprint if node.state == UPGRADE else ():
+            owners.setdefault(item, []).append(node.name)
+    lines = []
+    for group in dict.fromkeys(map(tuple, owners.values())):
+        lines += ["", *_wrapped(f"Besides the package, on {names(group, _NODES_SHOWN)}", "", "  ")]
+        lines += [line for item in owners if tuple(owners[item]) == group for line in _wrapped(item, "  - ", "    ")]
+    return lines
 
 
 def _title(plan: Plan) -> str:

@@ -119,6 +119,13 @@ def title(plan: Facts | None) -> str:
     return TITLES[plan["direction"] if plan else "upgrade"]
 
 
+def versions(node: Facts) -> list[str | None]:
+    """Return a node's versions before and after, with the package revision if only that changes."""
+    if not node.get("revisions"):
+        return [node["from"], node["to"]]
+    return [f"{node['to']} ({revision})" for revision in node["revisions"]]
+
+
 def target(node: Facts) -> str:
     """Return a node's target, such as "InfluxDB 1.4.3", or "" if it is unknown."""
     leaves_cluster = node["path"] == "influxdb_to_enterprise" and "-c" in (node.get("from") or "")

@@ -247,7 +247,8 @@ def _step_groups(plan: Facts | None) -> list[Facts]:
 
 def _version_change(node: Facts) -> str:
     """Format a node's version change, or its unchanged version."""
-    return node["to"] if node["from"] == node["to"] and node["to"] else f"{node['from'] or '?'} → {node['to'] or '?'}"
+    before, after = fmt.versions(node)
+    return after if after and before == after else f"{before or '?'} → {after or '?'}"
 
 
 def _summary(node: NodeReport) -> str:

@@ -26,6 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status imp
     phase_status,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import is_ok, verdict
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
 
 SCHEMA = 1
 
@@ -106,6 +107,7 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport
         "cluster": node["cluster"] or row.get("cluster"),
         "from": node["from"] or row.get("from"),
         "to": row.get("to") or node["to"],
+        "revisions": _revisions(row, plan),
         "path": row.get("path"),
         "product": row.get("product"),
         "wave": row["wave"],
@@ -128,6 +130,12 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport
         "timeline": node["timeline"],
         "findings": _findings(node, plan),
     }
+
+
+def _revisions(row: Facts, plan: Facts | None) -> list[str]:
+    """Return the package revisions before and after, if the version stays."""
+    found = list(filter(None, revisions_of(row.get("backup_id") or "")))
+    return found[::-1] if plan and plan["direction"] != "upgrade" else found
 
 
 def _findings(node: Facts, plan: Facts | None) -> list[Facts]:

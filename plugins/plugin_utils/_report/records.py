@@ -17,6 +17,7 @@ NodeReport = TypedDict(
         "cluster": str | None,
         "from": str | None,
         "to": str | None,
+        "revisions": list[str],
         "path": str | None,
         "product": str | None,
         "wave": int | None,

@@ -63,8 +63,7 @@ def _row(node: NodeReport) -> Sequence[str]:
     status = fmt.STATUS_LABELS[node["status"]]
     return (
         node["name"],
-        node["from"] or "–",
-        node["to"] or "–",
+        *(version or "–" for version in fmt.versions(node)),
         status,
         fmt.seconds(node["downtime"]),
         fmt.data(node),

@@ -30,6 +30,7 @@ class Status(TypedDict):
     rollback_to: str
     rollback_detail: str
     space: dict[str, int] | None
+    footprint: list[dict[str, str]]
     route: list[dict[str, str]]
     route_detail: str
 
@@ -59,6 +60,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         rollback_to=rollback_to,
         rollback_detail=rollback_detail,
         space=state.get("space"),
+        footprint=list(state.get("footprint", ())),
         route=[{"version": target, "path": path.id, "playbook": path.role} for path, target in hops],
         route_detail=dead_end(product, hops[-1][1] if hops else version) if version else "",
     )

@@ -22,7 +22,10 @@ def table(nodes: Sequence[Status]) -> str:
     lines = columns([_HEADER, *map(_row, nodes)])
     notes: dict[str, list[str]] = {}
     for node in nodes:
-        for note in filter(None, (node["health_detail"], *node["unfinished"], node["route_detail"])):
+        left = ", ".join(one["name"] for one in node.get("footprint", ()))
+        for note in filter(
+            None, (node["health_detail"], *node["unfinished"], node["route_detail"], left and f"Still there: {left}")
+        ):
             notes.setdefault(note, []).append(node["name"])
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
     return "\n".join([*lines, "", *(wrapper.fill(f"{name_list(names)}: {note}") for note, names in notes.items())])

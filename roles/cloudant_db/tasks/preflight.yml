@@ -34,13 +34,13 @@
     - hostvars['localhost'].fleet_run.direction != 'recover'
     - cloudant_db_node.server is not none
     - not cloudant_db_node.resume
-    - cloudant_db_node.running != fleet_target_version or hostvars['localhost'].fleet_run.direction == 'rollback'
+    - cloudant_db_node.running != fleet_target_version or fleet_node.revision is defined or hostvars['localhost'].fleet_run.direction == 'rollback'
 
 - name: Run the upgrade checks
   when:
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
     - not cloudant_db_node.resume
-    - cloudant_db_node.running != fleet_target_version
+    - cloudant_db_node.running != fleet_target_version or fleet_node.revision is defined
   block:
     - name: Check weatherreport
       ansible.builtin.include_tasks: weatherreport.yml

@@ -39,3 +39,4 @@
     rolespec_validate: false
   vars:
     fleet_offer: "{{ cloudant_db_offer }}"
+    fleet_service_name: "{{ cloudant_db_node.service.name }}"

@@ -23,6 +23,7 @@
         version: "{{ fleet_plan_node.from }}"
         dest: "{{ fleet_state_dir }}/stage"
         sources: [cache]
+        backup_id: "{{ fleet_plan_node.backup_id }}"
       register: __cloudant_db_old
 
     - name: Include the administrators' passwords that were set while the node was drained

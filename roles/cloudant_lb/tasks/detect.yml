@@ -53,7 +53,6 @@
   when:
     - cloudant_lb_offer.source | default('') == 'repository'
     - cloudant_lb_node.resume is none
-    - cloudant_lb_node.version != fleet_target_version
 
 - name: Record the node's facts
   ansible.builtin.set_fact:

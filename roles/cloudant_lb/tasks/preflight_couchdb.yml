@@ -24,3 +24,4 @@
     rolespec_validate: false
   vars:
     fleet_offer: "{{ cloudant_lb_offer }}"
+    fleet_service_name: "{{ cloudant_lb_service }}"

@@ -36,4 +36,4 @@
   ansible.builtin.include_tasks: "preflight_{{ cloudant_db_flavour }}.yml"
   when:
     - cloudant_lb_node.resume is none
-    - cloudant_lb_node.version != fleet_target_version
+    - cloudant_lb_node.version != fleet_target_version or fleet_node.revision is defined

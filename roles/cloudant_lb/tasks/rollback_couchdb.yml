@@ -5,6 +5,7 @@
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
+    backup_id: "{{ fleet_plan_node.backup_id }}"
   register: __cloudant_lb_old
 
 - name: Restore the old version

@@ -13,6 +13,10 @@
         files: "{{ fleet_offer.files }}"
         deb_members: "{{ [fleet_offer.deb_members | default(''), fleet_packages.old.deb_members | default('')] | select | unique }}"
         replaced: "{{ (fleet_replaced | default([]) + (fleet_offer.conffiles | list)) | unique }}"
+        directories: "{{ fleet_directories | default([]) }}"
+        service: "{{ fleet_service_name | default(omit) }}"
+        state_dir: "{{ fleet_state_dir }}"
+        keep_unit: "{{ fleet_keeps_unit | default(false) }}"
       register: __fleet_installation
       failed_when: false
 

@@ -24,7 +24,8 @@
 - name: Check the cluster members outside this run
   ansible.builtin.include_tasks: peers.yml
   vars:
-    __fleet_peers: "{{ fleet_peers if __fleet_run.direction != 'upgrade' or fleet_node.version != fleet_target_version else [] }}"
+    __fleet_peers: "{{ fleet_peers if __fleet_run.direction != 'upgrade' or fleet_node.version != fleet_target_version
+      or fleet_node.revision is defined else [] }}"
 
 - name: Report busy or unhealthy peers
   ansible.builtin.set_fact:

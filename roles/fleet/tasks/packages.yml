@@ -20,6 +20,7 @@
     src: "{{ fleet_packages.old.path | default(omit) }}"
     sources: [cache, installed]
     sha256: "{{ fleet_packages.old.sha256 | default(omit) }}"
+    backup_id: "{{ fleet_plan_node.backup_id | default(omit) }}"
   register: __fleet_old
   when: "'rollback-none' not in fleet_findings | map(attribute='id')"
 

@@ -5,6 +5,7 @@ influxdb_service: influxdb
 influxdb_program: /usr/bin/influxd
 influxdb_config_path: ""
 influxdb_config_method: keep
+influxdb_compaction_guard: true
 influxdb_api_delegate: localhost
 influxdb_api_host: ""
 influxdb_api_port: 0

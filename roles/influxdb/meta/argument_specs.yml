@@ -24,11 +24,18 @@ argument_specs:
         default: ""
       influxdb_config_method:
         description:
-          - V(keep) leaves the configuration file untouched if the new version reads it with the same effect, and otherwise merges it.
+          - V(keep) leaves the configuration file untouched if the new version reads it with the same effect, and otherwise edits
+            only the lines that must change.
           - V(merge) always copies its settings into the new package's file.
         type: str
         choices: [keep, merge]
         default: keep
+      influxdb_compaction_guard:
+        description:
+          - On a node with tsi1, stop the start scripts of 1.11 and later from compacting the series files, which corrupts that index.
+          - With V(false), remove that command yourself. The verification still fails if a compaction has happened.
+        type: bool
+        default: true
       influxdb_api_delegate:
         description:
           - Host that queries the HTTP API. C(localhost) is the controller, which falls back to the node's SSH connection.

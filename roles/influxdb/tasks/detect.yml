@@ -46,8 +46,8 @@
   when:
     - influxdb_offer.source | default('') == 'repository'
     - influxdb_node.resume is none
-    - __influxdb_runs != fleet_target_version or __influxdb_has_raft
   vars:
+    influxdb_only_newer: "{{ __influxdb_runs == fleet_target_version and not __influxdb_has_raft }}"
     __influxdb_runs: "{{ (__influxdb_info | default({})).version | default(influxdb_node.version) }}"
     __influxdb_has_raft: "{{ (influxdb_folders.metastore | default({})).raft | default(false) }}"
 

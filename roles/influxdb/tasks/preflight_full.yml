@@ -3,7 +3,7 @@
   ansible.builtin.include_tasks: preflight_upgrade.yml
   when:
     - hostvars['localhost'].fleet_run.direction == 'upgrade'
-    - influxdb_node.version != fleet_target_version
+    - influxdb_node.version != fleet_target_version or fleet_node.revision is defined
 
 - name: Search for copies of the lost metastore
   ansible.builtin.include_tasks: find_metastore_copies.yml

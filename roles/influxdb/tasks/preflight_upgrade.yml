@@ -71,6 +71,9 @@
   vars:
     fleet_offer: "{{ influxdb_offer }}"
     fleet_replaced: ["{{ influxdb_node.config_path }}"]
+    fleet_directories: "{{ influxdb_node.directories | default([]) }}"
+    fleet_service_name: "{{ influxdb_service }}"
+    fleet_keeps_unit: "{{ influxdb_node.keeps_unit | default(false) }}"
     fleet_resumes: "{{ influxdb_node.resume is not none }}"
 
 # This reads all data, so it is left out for a node that is refused anyway.

@@ -6,6 +6,7 @@
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
+    backup_id: "{{ fleet_plan_node.backup_id }}"
   register: __influxdb_old
 
 - name: Locate the metastore backup
@@ -37,8 +38,7 @@
     keep:
       - "{{ influxdb_node.settings.meta_dir }}"
     folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"
-    keep_unit: true
-    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
+    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to, influxdb_compaction_guard | bool) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm) }}"

@@ -12,6 +12,7 @@
         version: "{{ fleet_plan_node.from }}"
         dest: "{{ fleet_state_dir }}/stage"
         sources: [cache]
+        backup_id: "{{ fleet_plan_node.backup_id }}"
       register: __influxdb_old
 
     - name: Stage the configuration

@@ -23,9 +23,8 @@
     keep:
       - "{{ influxdb_node.settings.meta_dir }}"
     folders: "{{ influxdb_node | dbfleet.upgrade.influxdb('folders') }}"
-    # The unit of 1.8.7 and later waits indefinitely for a response on the default address.
-    keep_unit: true
-    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to) }}"
+    keep_unit: "{{ influxdb_node.keeps_unit }}"
+    storage: "{{ influxdb_node | dbfleet.upgrade.influxdb('storage', fleet_plan_node.from, fleet_plan_node.to, influxdb_compaction_guard | bool) }}"
     left_by_new: "{{ influxdb_node | dbfleet.upgrade.influxdb('left_by_new', fleet_plan_node.from, fleet_plan_node.to) }}"
     metastore: "{{ influxdb_metastore or omit }}"
     shards: "{{ (influxdb_node | dbfleet.upgrade.influxdb('conversion', influxdb_staged_tsm)) if influxdb_convert_shards | bool else omit }}"

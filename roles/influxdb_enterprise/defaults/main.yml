@@ -19,3 +19,4 @@ influxdb_enterprise_timeout: 30
 influxdb_enterprise_ready_timeout: 600
 influxdb_enterprise_settle_limit: 120
 influxdb_enterprise_handoff_limit: 3600
+influxdb_enterprise_compaction_guard: true

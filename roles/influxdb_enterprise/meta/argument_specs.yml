@@ -26,6 +26,12 @@ argument_specs:
         description: HTTP port of the meta nodes. Used only if no meta node is in the run.
         type: int
         default: 8091
+      influxdb_enterprise_compaction_guard:
+        description:
+          - On a node with tsi1, stop the start scripts of 1.11 and later from compacting the series files, which corrupts that index.
+          - With V(false), remove that command yourself. The verification still fails if a compaction has happened.
+        type: bool
+        default: true
       influxdb_enterprise_delegate:
         description:
           - The host that queries the nodes over HTTP. C(localhost) is the controller. It needs the Python libraries C(influxdb) and

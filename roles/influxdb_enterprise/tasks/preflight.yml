@@ -32,7 +32,7 @@
     - influxdb_enterprise_node_balancers | length > 0
     - __influxdb_enterprise_direction != 'recover'
     - __influxdb_enterprise_direction == 'rollback'
-      or not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
+      or fleet_node.revision is defined or not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
   block:
     - name: Query the load balancers
       ansible.builtin.include_tasks: balancers.yml
@@ -56,7 +56,7 @@
   when:
     - __influxdb_enterprise_direction == 'upgrade'
     - influxdb_enterprise_node.resume is none
-    - not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
+    - fleet_node.revision is defined or not influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('runs', fleet_target_version)
   block:
     - name: Check that a rollback package is available
       dbfleet.upgrade.node_package:
@@ -71,12 +71,13 @@
       failed_when: false
       when: not fleet_rollback_package
 
-    - name: Read the mode of the private key
+    - name: Read the modes of the TLS certificates and keys
       ansible.builtin.stat:
-        path: "{{ influxdb_enterprise_node.settings.http.key }}"
+        path: "{{ item }}"
+        follow: true
         get_checksum: false
+      loop: "{{ influxdb_enterprise_node.settings.tls_limits | list }}"
       register: __influxdb_enterprise_key
-      when: influxdb_enterprise_node.settings.http.https
 
     - name: Check that the cluster can be backed up
       ansible.builtin.include_tasks: backup_cluster.yml
@@ -99,6 +100,9 @@
         rolespec_validate: false
       vars:
         fleet_offer: "{{ fleet_packages.new }}"
+        fleet_directories: "{{ influxdb_enterprise_node.directories }}"
+        fleet_service_name: "{{ influxdb_enterprise_node.service.name }}"
+        fleet_keeps_unit: "{{ influxdb_enterprise_node.keeps_unit }}"
 
     - name: Check the data of a data node
       ansible.builtin.include_tasks: data_node_step.yml

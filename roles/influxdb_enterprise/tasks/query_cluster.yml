@@ -15,6 +15,7 @@
     compare_since: "{{ influxdb_enterprise_since | default(omit) }}"
     accept: "{{ fleet_accept | dbfleet.upgrade.fleet('accepted_ids') if influxdb_enterprise_since is defined else omit }}"
     timeout: "{{ influxdb_enterprise_timeout }}"
+    license: "{{ influxdb_enterprise_awaited is undefined }}"
     patience: "{{ 0 if influxdb_enterprise_awaited is defined else omit }}"
   register: __influxdb_enterprise_cluster
   failed_when: false

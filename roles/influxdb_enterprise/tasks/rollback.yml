@@ -6,6 +6,7 @@
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
+    backup_id: "{{ fleet_plan_node.backup_id }}"
   register: __influxdb_enterprise_old
 
 - name: Prepare the baseline for verifying the rollback of a data node

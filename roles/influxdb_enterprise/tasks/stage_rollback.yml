@@ -6,6 +6,7 @@
     version: "{{ fleet_plan_node.from }}"
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
+    backup_id: "{{ fleet_plan_node.backup_id }}"
   register: __influxdb_enterprise_old
 
 - name: Check that the old version reads the current settings with the same effect

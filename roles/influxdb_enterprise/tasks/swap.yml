@@ -15,9 +15,9 @@
     put_back: "{{ __influxdb_enterprise_former | ternary('always', 'if_needed') }}"
     stop_first: "{{ __influxdb_enterprise_former }}"
     folders: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('folders') }}"
-    # The unit of 1.8.7 and later polls the default address, and systemd aborts a slow start.
-    keep_unit: true
-    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
+    keep_unit: "{{ influxdb_enterprise_node.keeps_unit }}"
+    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to,
+      influxdb_enterprise_compaction_guard | bool) or omit }}"
     left_by_new: "{{ influxdb_enterprise_added }}"
     snapshot: "{{ (influxdb_enterprise_node | dbfleet.upgrade.influxdb('snapshot_option')) if influxdb_uses_snapshot else omit }}"
     ready: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('ready', fleet_plan_node.to, influxdb_enterprise_ready_timeout) }}"

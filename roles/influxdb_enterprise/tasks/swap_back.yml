@@ -12,8 +12,8 @@
     keep:
       - "{{ influxdb_enterprise_node.settings.meta_dir }}"
     folders: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('folders') }}"
-    keep_unit: true
-    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to) or omit }}"
+    storage: "{{ influxdb_enterprise_node | dbfleet.upgrade.influxdb_enterprise('storage', fleet_plan_node.from, fleet_plan_node.to,
+      influxdb_enterprise_compaction_guard | bool) or omit }}"
     left_by_new: "{{ influxdb_enterprise_unreadable }}"
     stop_first: "{{ influxdb_enterprise_rewritten }}"
     rollback_package: "{{ __influxdb_enterprise_old | dbfleet.upgrade.fleet('swap_package') }}"

@@ -68,6 +68,7 @@
     rolespec_validate: false
   vars:
     fleet_offer: "{{ fleet_packages.new }}"
+    fleet_directories: "{{ [influxdb_legacy_config_path | dirname, influxdb_legacy_node.settings.storage_dir | default('')] | select }}"
   when:
     - influxdb_legacy_node.resume is none
     - influxdb_legacy_node.version != fleet_target_version

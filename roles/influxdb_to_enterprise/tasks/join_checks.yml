@@ -11,6 +11,7 @@
     files: "{{ fleet_packages.new.files }}"
     binary: "{{ influxdb_to_enterprise_binary or omit }}"
     replaced: ["{{ influxdb_node.config_path }}"]
+    directories: "{{ influxdb_node.directories }}"
   register: __influxdb_to_enterprise_installation
   failed_when: false
 

@@ -14,6 +14,7 @@ import os
 import tarfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import NoConffiles
@@ -58,16 +59,15 @@ class Archives(object):
             found[name] = digest.hexdigest()
         return found
 
+    def require_permitted(self, path):
+        # type: (str) -> None
+        """No package manager has a say."""
+
     def unpack(self, path, root):
         # type: (str, str) -> None
         """Unpack the binaries below root, in the directory that the server has on the node."""
-        umask = os.umask(0o022)  # a rehearsal runs them as the service's user
-        try:
-            directory = root + os.path.normpath(os.path.dirname(self.binary))
-            if not os.path.isdir(directory):
-                os.makedirs(directory)
-        finally:
-            os.umask(umask)
+        directory = root + os.path.normpath(os.path.dirname(self.binary))
+        links.make_dirs(directory, 0o755)  # a test start runs them as the service's user
         destinations = {name: os.path.join(directory, name) for name in tar_file.BINARIES}
         for entry in [root] + [destinations[name] for name in tar_file.extract(path, destinations)]:
             os.chmod(entry, 0o755)

@@ -17,6 +17,7 @@ import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.compression import is_readable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -35,7 +36,7 @@ DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """Return status, unmet, unreadable, displaced and diverted of node_install_info."""
+    """Return the part of node_install_info's result that is specific to dpkg."""
     searched = run(["dpkg-query", "-S"] + package["files"]).out.splitlines() if package["files"] else []
     displaced = owners(package, searched, run)
     return {
@@ -44,6 +45,8 @@ def obstacles(package, run):
         "unreadable": [members for members in package.get("deb_members", []) if not is_readable(members, run)],
         "displaced": displaced,
         "diverted": diverted(package["files"], searched),
+        "pins": pins(package, run),
+        "refused": {},
     }
 
 
@@ -55,7 +58,8 @@ def unmet(package, without, run):
         os.mkdir(os.path.join(directory, "DEBIAN"))
         with io.open(os.path.join(directory, "DEBIAN", "control"), "w", encoding="utf-8") as control:
             control.write(u"" + control_of(package))
-        os.chmod(directory, 0o755)
+        for path in (directory, directory + "/DEBIAN"):  # dpkg-deb refuses what a strict umask leaves
+            os.chmod(path, 0o755)
         built = run(["dpkg-deb", "-b", directory, directory + ".deb"])
         result = run(DRY_RUN + NO_LOG_DRY_RUN + ["--install", directory + ".deb"]) if built.rc == 0 else built
     finally:

@@ -16,6 +16,7 @@ import shutil
 import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import deb_file
@@ -24,6 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conf
     DebConffiles,
     listed_files,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import newest_first
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
 
 try:
@@ -87,6 +89,10 @@ class Debs(object):
                 "fix that and run again",
             )
 
+    def require_permitted(self, path):
+        # type: (str) -> None
+        """apt verifies a repository, and has no rule for files. dpkg applies debsig-verify itself."""
+
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
         """Return installed_size in bytes, relations, files and conffiles."""
@@ -111,9 +117,9 @@ class Debs(object):
 
     def offered(self, name):
         # type: (str) -> List[str]
-        """Return the versions available in the node's repositories."""
+        """Return the versions available in the node's repositories, newest first."""
         rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
-        return [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")]
+        return newest_first([row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")], "dpkg")
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
@@ -220,8 +226,7 @@ def copy_tree(files, tree):
     linked = {}  # type: Dict[Tuple[int, int], str]
     for path, source in files:
         copy = tree + path
-        if not os.path.isdir(os.path.dirname(copy)):  # deleted together with a configuration file
-            os.makedirs(os.path.dirname(copy), 0o755)
+        links.make_dirs(os.path.dirname(copy), 0o755)  # it may have been deleted together with a configuration file
         found = os.stat(source) if path in directories else os.lstat(source)
         inode = (found.st_dev, found.st_ino)
         if inode in linked:

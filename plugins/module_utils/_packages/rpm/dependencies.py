@@ -15,6 +15,7 @@ import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -30,13 +31,15 @@ OTHER_NAMES = {"shadow-utils": "shadow"}
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """Return status, unmet, displaced and diverted for node_install_info. With rpm, the last two are always empty."""
+    """Return the part of node_install_info's result that is specific to rpm."""
     present = run(["rpm", "-q", package["name"]])
     return {
         "status": ", ".join(present.out.split()) if present.rc == 0 else "",
         "unmet": unmet(package, run) + shared(package, run),
         "displaced": [],
         "diverted": [],
+        "pins": Policy(run).locks(package["name"], package["version"], package["arch"]),
+        "refused": Policy(run).refused(),
     }
 
 

@@ -18,11 +18,14 @@ import stat
 import subprocess
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import newest_first
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -53,6 +56,7 @@ class Rpms(object):
         self.run = run
         self.root = root
         self.conffiles = RpmConffiles(run, root)
+        self.policy = Policy(run, root)
         self._caches = caches
         self.cache = " or ".join(caches)
 
@@ -91,14 +95,18 @@ class Rpms(object):
         for entry in self._entries(path):
             target = directory + entry.path
             above = target if stat.S_ISDIR(entry.mode) else os.path.dirname(target)
-            if not os.path.isdir(above):
-                os.makedirs(above)
+            links.make_dirs(above, 0o755)
             if stat.S_ISLNK(entry.mode):
                 os.symlink(entry.content.read(), target)
             elif stat.S_ISREG(entry.mode):
                 with io.open(target, "wb") as copy:
                     shutil.copyfileobj(entry.content, copy)
                 os.chmod(target, stat.S_IMODE(entry.mode))
+
+    def require_permitted(self, path):
+        # type: (str) -> None
+        """Raise FleetError if the node's settings refuse a package file."""
+        self.policy.require_file(path)
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
@@ -138,10 +146,15 @@ class Rpms(object):
 
     def offered(self, name):
         # type: (str) -> List[str]
-        """Return the versions in the node's repositories, using the first available tool."""
+        """Return the versions in the node's repositories, newest first."""
+        return newest_first([version for version, _repository in self._listed(name)], "rpm")
+
+    def _listed(self, name):
+        # type: (str) -> List[Tuple[str, str]]
+        """Return each version with its repository, using the first available tool."""
         for argv in (
-            ["dnf", "-q", "repoquery", "--qf", "%{version}-%{release}\n", name],
-            ["repoquery", "-q", "--show-duplicates", "--qf", "%{version}-%{release}", name],
+            ["dnf", "-q", "repoquery", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}\n", name],
+            ["repoquery", "-q", "--show-duplicates", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}", name],
             ["yum", "-q", "list", "available", "--showduplicates", name],
             ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package", name],
         ):
@@ -161,6 +174,7 @@ class Rpms(object):
                 path for top in (directory, directory + "/*", directory + "/*/*") for path in glob.glob(os.path.join(top, name + "-*.rpm"))
             ]
             if result.rc == 0 and len(found) == 1:
+                self.policy.require_download(found[0], [source for one, source in self._listed(name) if one == version and source])
                 return found[0]
             if result.rc != 127:
                 why = "{0}: {1}".format(argv[0], (result.err or result.out).strip())
@@ -241,15 +255,13 @@ class Rpms(object):
 
 
 def versions(text, name):
-    # type: (str, str) -> List[str]
-    """Parse the versions that dnf (one per line), yum (after name.arch) or zypper (in a table) lists."""
-    found = []  # type: List[str]
+    # type: (str, str) -> List[Tuple[str, str]]
+    """Parse the versions and repositories that dnf and yum (after name.arch) or zypper (in a table) list."""
+    found = []  # type: List[Tuple[str, str]]
     for line in text.splitlines():
         cells = [cell.strip() for cell in line.split("|")] if "|" in line else line.split()
-        if len(cells) == 1 and cells[0][0].isdigit():
-            found.append(cells[0])
-        elif len(cells) > 3 and cells[1] == name:
-            found.append(cells[3])
-        elif cells and cells[0].rpartition(".")[0] == name:
-            found.append(cells[1])
-    return [version.rpartition(":")[2] for version in found]
+        if len(cells) > 3 and cells[1] == name:
+            found.append((cells[3], ""))
+        elif len(cells) > 1 and cells[0].rpartition(".")[0] == name:
+            found.append((cells[1], "".join(cells[2:3])))
+    return [(version.rpartition(":")[2], repository) for version, repository in found]

@@ -109,6 +109,10 @@ NAMES = {number: name for name, (number, _kind) in TAGS.items()}
 SCRIPTS = ("PRETRANS", "PREIN", "POSTIN", "PREUN", "POSTUN", "POSTTRANS")
 SIGNATURE = {"SHA1": (269, STRING), "SIZE": (1000, INT32), "MD5": (1004, BINARY_DATA), "PAYLOADSIZE": (1007, INT32)}
 
+OPENPGP = (267, 268, 278, 1002, 1005)
+"""The tags of the signature header that hold a signature."""
+UNSIGNED, MD5 = "unsigned", "md5"
+
 CONFIG, GHOST = 1, 64
 """FILEFLAGS: a configuration file; a file that is listed and not in the archive."""
 MISSINGOK, NOREPLACE = 8, 16
@@ -237,6 +241,20 @@ def _relations(header, tag):
 def _sign(flags):
     # type: (int) -> str
     return "".join(sign for bit, sign in ((LESS, "<"), (GREATER, ">"), (EQUAL, "=")) if flags & bit)
+
+
+def traits(signature, header):
+    # type: (Dict[int, Any], Dict[str, Any]) -> List[str]
+    """Return the properties of a package that a node may refuse."""
+    is_md5 = "FILEDIGESTS" in header and header.get("FILEDIGESTALGO", [1]) == [1]
+    return [UNSIGNED] * (not set(signature) & set(OPENPGP)) + [MD5] * is_md5
+
+
+def read_traits(path):
+    # type: (str) -> List[str]
+    """Return the traits of a package file that was read before."""
+    with open(path, "rb") as stream:
+        return traits(*read_headers(stream)[:2])
 
 
 def read_metadata(path):

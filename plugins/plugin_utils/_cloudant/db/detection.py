@@ -10,7 +10,13 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts, swap_id, unfinished
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    last_change,
+    package_facts,
+    revision_facts,
+    swap_id,
+    unfinished,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Change,
     Facts,
@@ -18,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     NodeSummary,
     Recovery,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
 PORT = 5984
 SWAP_ID = swap_id("couchdb")
@@ -104,6 +110,7 @@ def summary(node: DbNode, package: Facts, cluster: str, rank: int) -> NodeSummar
         "arch": node["package"].get("arch") or "",
         "package_manager": node["package"].get("manager") or "",
         "package": package_facts(package),
+        **revision_facts(node, package),
         "cluster": cluster,
         "rank": -1 if node["resume"] else rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
@@ -115,11 +122,9 @@ def kept(node: DbNode) -> Recovery:
     """Return the unfinished change and the last finished one, for recover and rollback."""
     resume = node["resume"]
     unfinished = _unfinished_change(resume) if resume else None
-    ids = [name.split("-") for name in node["state"]["backups"] if SWAP_ID.match(name)]
-    last = next((parts for parts in reversed(ids) if same(parts[2], node["running"])), None)
     return {
         "unfinished": unfinished,
-        "last": {"id": "-".join(last), "source": last[1], "target": last[2]} if last else None,
+        "last": last_change(node, SWAP_ID, node["running"]),
         "locked": node["state"]["lock"] is not None,
     }
 

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     package_facts,
     read_note,
     recovery,
+    revision_facts,
     swap_id,
     unverified,
 )
@@ -112,6 +113,7 @@ def summary(node: LbNode, package: Facts, cluster: str, rank: int, product: str)
         "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
         "package_manager": node["package"].get("manager") or "",
         "package": package_facts(package),
+        **revision_facts(node, package),
         "cluster": cluster,
         "rank": -1 if node["resume"] or node["mark"] else rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.detection import LbNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.lb.peers import (
     holders,
     serving,
     takeover_blocker,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
@@ -43,9 +45,9 @@ def preflight(
         return missing
     alone = last_balancer(seen, resuming)
     if node["resume"] or node["mark"]:
-        return [] if node["resume"] or same(node["version"], target) else alone
+        return [] if node["resume"] or is_current(node, target, settings["offer"]) else alone
     own = [*_service(node), *_endpoint_findings(seen, responses, settings)]
-    if same(node["version"], target):
+    if is_current(node, target, settings["offer"]):
         return [*own, *_revision(node, settings["offer"])]
     return [*own, *alone, *_config(node, settings)]
 
@@ -159,12 +161,12 @@ def _config(node: LbNode, settings: Facts) -> list[Finding]:
 
 
 def _revision(node: LbNode, offer: Facts) -> list[Finding]:
-    """Warn that the planner ignores package revisions."""
+    """Warn that an older revision is not installed."""
     installed, given = node["package"].get("version"), offer.get("package_version")
-    if not given or given == installed:
+    if not given or not is_newer(installed or "", given, node["package"].get("manager", "")):
         return []
-    message = f"{installed} is installed and {given} is given: both are {node['version']}, so nothing is changed"
-    return [finding("package-revision", "warning", message, "install another revision with the package manager")]
+    message = f"{installed} is installed and {given} is older, so nothing is changed"
+    return [finding("package-revision", "warning", message, "to go back, run dbfleet.upgrade.rollback")]
 
 
 def of_packages(node: LbNode, offer: Facts, back: Facts) -> list[Finding]:

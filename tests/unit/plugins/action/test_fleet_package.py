@@ -106,6 +106,8 @@ def test_a_file() -> None:
     )
     assert not result.get("failed")
     assert {key: result[key] for key in result if key not in ("conffiles", "installed_size", "files")} == {
+        "rpm_traits": [],
+        "signed_by": "",
         "changed": False,
         "source": "file",
         "path": str(REAL),

@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
 
-WANTED = staging.Wanted("influxdb", "1.4.3", "amd64", None)
+WANTED = staging.Wanted("influxdb", "1.4.3", "amd64", None, False)
 MADISON = "  influxdb |    1.4.3-1 | http://mirror.example/influx stable/main amd64 Packages\n"
 CONTROL = "Package: influxdb\nVersion: 1.4.3-1\nArchitecture: amd64\nMaintainer: nobody <n@localhost>\nDescription: test\n"
 

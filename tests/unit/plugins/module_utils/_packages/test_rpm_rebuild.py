@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._packages.rpm_node import REAL, Node, header_of
 
-WANTED = staging.Wanted("influxdb", "1.4.3", "x86_64", None)
+WANTED = staging.Wanted("influxdb", "1.4.3", "x86_64", None, False)
 ZEROS = hashlib.sha256(bytes(bytearray(3000))).hexdigest()
 
 
@@ -108,9 +108,9 @@ v | influxdb | package | 1.4.3-1 | x86_64 | influxdb
 """
 
 
-@pytest.mark.parametrize("text, older", [("1.4.2-1\n1.4.3-1\n", ["1.4.2-1"]), (YUM, ["1.4.2-1"]), (ZYPPER, [])])
+@pytest.mark.parametrize("text, older", [(YUM, ["1.4.2-1"]), (ZYPPER, [])])
 def test_repository_versions(text, older):
-    assert rpm_rebuild.versions(text, "influxdb") == older + ["1.4.3-1"]
+    assert rpm_rebuild.versions(text, "influxdb") == [(one, "influxdb" if older else "") for one in older + ["1.4.3-1"]]
 
 
 def test_download_uses_the_available_tool(node):
@@ -119,7 +119,7 @@ def test_download_uses_the_available_tool(node):
     def run(argv):
         asked.append(argv[0])
         if argv[0] == "repoquery":
-            return Result(0, "1.4.3-1\n", "")
+            return Result(0, "influxdb.x86_64 1.4.3-0.rc1 own\ninfluxdb.x86_64 1.4.3-1 own\n", "")
         if argv[0] == "yumdownloader":
             assert argv[-1] == "influxdb-1.4.3-1"
             shutil.copy(REAL, os.path.join(argv[2].partition("=")[2], "influxdb-1.4.3-1.x86_64.rpm"))

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
 
 REAL = Debs()
-WANTED = staging.Wanted("influxdb", "1.3.9", "amd64", None)
+WANTED = staging.Wanted("influxdb", "1.3.9", "amd64", None, False)
 CONTROL = "Package: influxdb\nVersion: 1.3.9-1\nArchitecture: amd64\nMaintainer: nobody <n@localhost>\nDescription: test\n more\n"
 # What dpkg-query -s prints, its own fields among the package's.
 STATUS = """Package: influxdb

@@ -134,7 +134,7 @@ class Host(object):
         self.manager.install(self.vendor[version])
 
     def stage(self, source, version):
-        return staging.obtain([source], staging.Wanted("db", version + "-1", "all", None), self.state + "/stage", self.archives)
+        return staging.obtain([source], staging.Wanted("db", version + "-1", "all", None, False), self.state + "/stage", self.archives)
 
     def rebuild(self):
         return self.stage(staging.Installed(self.archives), "1.0")

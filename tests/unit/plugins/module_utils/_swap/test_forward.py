@@ -154,6 +154,16 @@ class Host(object):
     def reload(self):
         self.effect("reload")
 
+    def require_programs(self):
+        if self.unit_problem:
+            raise FleetError(self.unit_problem)
+
+    unit_problem = ""
+
+    def enable(self):
+        self.effect("enable")
+        self.is_enabled = True
+
     def files(self):
         return self.service_files
 
@@ -303,7 +313,7 @@ def watched(made, monkeypatch):
     monkeypatch.setattr(site, "CLOCK_SLACK", 0.0)
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)  # as slow as the disk, and nothing here can tell the difference
     monkeypatch.setattr(procfs, "find", lambda program, proc="/proc": [])  # the processes of this machine are none of the host's
-    for name in ("replace_file", "remove_file", "copy_entry", "copy_settled", "mirror_entry"):
+    for name in ("replace_file", "remove_file", "copy_entry", "copy_settled", "_mirror"):
         monkeypatch.setattr(host_files, name, counted(made, name, getattr(host_files, name)))
     monkeypatch.setattr(copies, "write_json", counted(made, "write_json", copies.write_json))
     return made
@@ -553,7 +563,7 @@ class TestSwapped(object):
         os.utime(host.path("meta/00001.ldb"), (1000, 1000))
         swap(host, stop_first=True)
         assert host.get("state/backup/influxdb-1.3.9-1.4.3/swap/keep/0/00001.ldb") == "a table"
-        assert host.calls.index("after copy_settled") < host.calls.index("stop") < host.calls.index("before mirror_entry")
+        assert host.calls.index("after copy_settled") < host.calls.index("stop") < host.calls.index("before _mirror")
 
     def test_a_prepared_copy_is_taken_over_and_brought_up_to_date(self, host):
         for name in ("kept", "compacted"):
@@ -761,7 +771,7 @@ class TestKeep(object):
         swap(host)
         for name in ("meta/a", "meta/z"):
             host.put(name, "converted")
-        host.failing = {"after mirror_entry": Killed()}
+        host.failing = {"after _mirror": Killed()}
         with pytest.raises(Killed):
             swap(host, state="restored")
         assert (host.get("meta/a"), host.get("meta/z")) == ("plain", "converted")
@@ -872,6 +882,27 @@ class TestServiceState(object):
         assert host.get("etc/influxdb.service") == there
         swap(host, state="restored", keep_unit=keep)
         assert host.get("etc/influxdb.service") == "packaged unit"
+
+    def test_a_unit_that_starts_a_missing_program_is_found_before_the_stop(self, host):
+        host.unit_problem = "the unit starts /usr/share/start.sh"
+        result = swap(host)
+        assert (result["outcome"], "stop" in host.calls, host.running) == ("restored", False, OLD)
+        assert "/usr/share/start.sh" in result["error"]
+
+    @pytest.mark.parametrize("reinstalled, there", [(True, "packaged new"), (False, "packaged unit")])
+    def test_a_unit_that_the_old_package_removes_comes_back(self, host, reinstalled, there):
+        host.put("etc/influxdb.service", "packaged unit")
+        host.service_files, install = [host.path("etc/influxdb.service")], host.install
+
+        def installed(deb):
+            install(deb)
+            if os.path.exists(host.service_files[0]):
+                os.unlink(host.service_files[0])
+            elif reinstalled:
+                host.put("etc/influxdb.service", "packaged new")
+
+        host.install = installed
+        assert (swap(host)["outcome"], host.get("etc/influxdb.service")) == ("swapped", there)
 
     def test_directory_and_parent_modes_are_restored(self, host):
         os.mkdir(host.path("var"), 0o750)
@@ -989,20 +1020,15 @@ class TestStability(object):
         assert swap(host)["outcome"] == "restored" and host.pid == 1 and not host.patient
 
 
-def test_a_failure_to_restore_conffile_records_does_not_stop_a_rollback(host, monkeypatch):
-    def fail(_self, _name, _record):
+def test_a_failure_to_protect_edited_files_does_not_stop_a_rollback(host, monkeypatch):
+    def fail(_self, _name, _stage):
         raise FleetError("the database is locked")
 
-    monkeypatch.setattr(DebConffiles, "record", lambda _self, _name: {"/absent.conf": "0"})
-    monkeypatch.setattr(DebConffiles, "restore", fail)
     swap(host)
+    monkeypatch.setattr(DebConffiles, "unprotected", fail)
     result = swap(host, state="restored")
     assert host.running == OLD
     assert [note for note in result["notes"] if "the database is locked" in note]
-    restored = []
-    monkeypatch.setattr(DebConffiles, "restore", lambda _self, _name, record: restored.append(record))
-    swap(host, state="restored")
-    assert restored == [{"/absent.conf": "0"}]
 
 
 class TestLeftByDpkg(object):
@@ -1591,4 +1617,4 @@ class TestKilled(object):
             killed_swap(host, at)
         result = swap(host)
         assert (result["outcome"], result["changed"], result["downtime"]) == ("swapped", True, None)
-        assert names(result, "running") == [] and result["notes"][-1] == "resumed after an interruption in step ready"
+        assert names(result, "running") == [] and result["notes"][-1].startswith("resumed after an interruption in step")

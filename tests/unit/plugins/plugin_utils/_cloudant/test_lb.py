@@ -294,9 +294,9 @@ def test_a_node_at_the_target_gets_only_health_checks() -> None:
     assert checked(target="2.6.12", service={"exists": True, "active": False}) == ["service-not-running"]
 
 
-def test_another_revision_of_the_same_version_is_reported() -> None:
+def test_an_older_revision_of_the_same_version_is_reported() -> None:
     assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-1"}}) == []
-    assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-2"}}) == ["package-revision"]
+    assert checked(target="2.6.12", settings={"offer": {"package_version": "2.6.12-0"}}) == ["package-revision"]
 
 
 def test_a_balancer_that_a_killed_run_took_out_only_checks_its_peers() -> None:

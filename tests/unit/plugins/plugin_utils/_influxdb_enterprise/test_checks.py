@@ -10,7 +10,9 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.settings import Lookup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise import checks
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import mode_limits
 
 VERSION = "1.8.10-c1.1.2"
 META = {"id": 1, "kind": "meta", "address": "meta1:8091", "tcp_address": "meta1:8089", "version": VERSION}
@@ -121,7 +123,7 @@ def test_writes_that_wait_for_another_node_are_an_error() -> None:
         ("1.11.9", "1.12.4", "0600", False),
         ("1.11.9", "1.12.4", None, False),
         ("1.8.10", "1.11.9", "0644", False),
-        ("1.12.3", "1.12.4", "0644", False),
+        ("1.12.2", "1.12.4", "0644", True),
     ],
 )
 def test_a_key_that_others_can_read_is_an_error_for_versions_that_check_it(
@@ -234,3 +236,24 @@ def test_data_is_counted_when_all_data_nodes_have_one_version() -> None:
     assert not checks.is_uniform(cluster(members=(DATA, {**DATA, "version": "1.8.11-c1.2.0"})))
     assert not checks.is_uniform(cluster(members=(DATA, {**DATA, "version": None})))
     assert not checks.is_uniform({"msg": "refused"})
+
+
+@pytest.mark.parametrize(
+    ("expiry", "expected"), [("2020-01-01T00:00:00Z", [("license-expired", "blocker")]), ("2040-01-01T00:00:00Z", [])]
+)
+def test_an_expired_license_blocks_a_restart(expiry, expected):
+    assert found(node(DATA, machine={"time": 1.8e9}), {**cluster(), "license_expiry": expiry}) == expected
+
+
+@pytest.mark.parametrize(("insecure", "expected"), [(False, ["/c.pem", "/cluster.key"]), (True, ["/c.pem"])])
+def test_certificates_and_the_clusters_key_have_limits_too(insecure, expected):
+    https = {"https-enabled": True, "https-certificate": "/c.pem", "https-private-key": "/http.key"}
+    config = {
+        "http": https,
+        "cluster": {**https, "https-private-key": "/cluster.key", "https-insecure-certificate": insecure},
+    }
+    limits = mode_limits(Lookup(config, {}, (1, 11)), ("http", "cluster"))
+    modes = {"/c.pem": "0664", "/http.key": "0400", "/cluster.key": "0640"}
+    result = {"results": [{"item": path, "stat": {"mode": modes[path]}} for path in limits]}
+    told = checks.of_key({"settings": {"tls_limits": limits}}, "1.12.4", result)
+    assert [one["message"].split()[0] for one in told] == expected

@@ -39,6 +39,15 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "it depends on curl, but curl is not installed",
             "apt-get update && apt-get install curl tzdata",
         ),
+        ({"pins": ["a pin selects 1.3"]}, "package-pinned", "blocker", "a pin selects 1.3", "fleet_accept"),
+        (
+            {"unrotated": ["/etc/logrotate.d/x"]},
+            "logrotate-removed",
+            "warning",
+            "removes /etc/logrotate.d/x",
+            "save it",
+        ),
+        ({"dangling": [{"file": "/u", "path": "/s"}]}, "service-file-dangling", "error", "uses /s", "drop-in"),
         ({"unreadable": ["data.tar.zst"]}, "package-compression", "error", "(data.tar.zst)", "-Zgzip"),
         ({"unmet": [BREAKS]}, "package-conflicts", "error", "it breaks chronograf", "apt-get remove chronograf, if"),
         (

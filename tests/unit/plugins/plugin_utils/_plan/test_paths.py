@@ -251,7 +251,7 @@ def test_paths_selected_by_name(product: str, start: str, target: str, role: str
         ("influxdb", "0.10.3", "0.13.0", "directly to 1.x", "from 1.0 to 1.8"),
         ("influxdb", "0.11.1", "1.12.4", "after 1.8", "1.8.10 first"),
         ("influxdb", "0.12.2", "0.13.0", "before 1.0", "from 1.0"),
-        ("influxdb", "1.8.10", "2.7.1", "another product", "1.12"),
+        ("influxdb", "1.8.10", "2.7.1", "another product", "1.13"),
         ("influxdb", "1.8.10", "3.0.0", "another product", "1.x"),
         ("influxdb", "0.12.2", "0.14.0", "does not know", "0.13 and 1.0"),
         ("influxdb", "1.8.10", "1.9.3", "as InfluxDB Enterprise only", "1.8 and 1.11"),
@@ -374,10 +374,10 @@ def test_known_series_are_in_order() -> None:
 @pytest.mark.parametrize(
     ("product", "start", "target", "path", "count"),
     [
-        ("influxdb", "1.8.10", "1.12.9", "influxdb", 0),
-        ("influxdb", "1.8.10", "1.13.0", "influxdb", 1),
-        ("influxdb", "1.13.0", "1.14.1", "influxdb", 2),
-        ("influxdb", "1.13.0", "1.13.0-c1.13.0", "influxdb_to_enterprise", 2),
+        ("influxdb", "1.8.10", "1.13.9", "influxdb", 0),
+        ("influxdb", "1.8.10", "1.14.0", "influxdb", 1),
+        ("influxdb", "1.14.0", "1.15.1", "influxdb", 2),
+        ("influxdb", "1.14.0", "1.13.0-c1.13.0", "influxdb_to_enterprise", 2),
         ("influxdb_enterprise", "1.12.4-c1.12.4", "1.13.0", "influxdb_enterprise", 1),
         ("influxdb_cluster", "1.8.11-c1.2.0", "1.8.11-c1.3.0", "influxdb_cluster", 1),
         ("couchdb", "3.6.0", "3.6.1", "couchdb", 2),

@@ -69,10 +69,10 @@ THREE_CLUSTERS = [node("a1", "a"), node("a2", "a"), node("a3", "a"), node("b1", 
 
 
 def test_a_newer_minor_version_must_be_accepted():
-    blocked = plan(node("a"), target_version="1.13.0")
+    blocked = plan(node("a"), target_version="1.14.0")
     assert (blocked.verdict, ids(blocked)) == ("refused", [("a", "version-untested", "blocker")])
-    assert plan(node("a"), target_version="1.13.0", accept=["version-untested"]).verdict == "go"
-    assert plan(node("a", version="1.13.0"), target_version="1.13.0").verdict == "nothing"
+    assert plan(node("a"), target_version="1.14.0", accept=["version-untested"]).verdict == "go"
+    assert plan(node("a", version="1.14.0"), target_version="1.14.0").verdict == "nothing"
 
 
 # Order.

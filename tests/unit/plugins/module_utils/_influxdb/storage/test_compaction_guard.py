@@ -89,3 +89,20 @@ def test_rollback_resets_indexes_even_without_the_started_marker(host):
 def test_an_invalid_version_is_refused(host):
     with pytest.raises(FleetError, match="to_version is 'latest'"):
         hooks_for(host, "1.8.10", "latest")
+
+
+@pytest.mark.parametrize(
+    "settings, directory, is_guarded",
+    [
+        ({"index_version": "inmem"}, "1", False),
+        ({"index_version": "inmem"}, "1/index", True),
+        ({"index_version": "tsi1", "compaction_guard": False}, "1/index", False),
+    ],
+)
+def test_only_tsi1_is_guarded_and_a_guard_that_is_not_needed_is_removed(tmpdir, settings, directory, is_guarded):
+    tmpdir.ensure("data/db/rp", directory, dir=True)
+    params = {"data_dir": str(tmpdir.join("data")), "wal_dir": "", "from_version": "1.11.8", "to_version": "1.12.4"}
+    guard = CompactionGuard("influxdb", str(tmpdir))
+    guard.install()
+    StorageHooks(dict(params, **settings), guard, "", run_command).configure_service([].append)
+    assert os.path.exists(guard.functions) == is_guarded

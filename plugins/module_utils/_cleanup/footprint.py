@@ -1,0 +1,62 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds what the collection still has on a node outside the state directory. docs/security.md says how to remove each item."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import os
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import leftovers
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import REBUILT
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rpm_file import BUILD_HOST
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+FILES = (
+    "/etc/default/*.dbfleet",
+    "/etc/systemd/system/*.service.d/dbfleet-*.conf",
+    "/run/systemd/system/*.service.d/dbfleet-*.conf",
+    "/opt/couchdb/etc/default.d/00-dbfleet-rollback.ini",
+    "/etc/haproxy/haproxy.cfg.cast-*",
+    "/tmp/dbfleet-rehearsal-*",
+    execution.COPIES,
+)
+LOCKS = (("swap", "swap.lock"), ("trial", "trial/lock"), ("transfer", "transfer/lock"), ("recorder", "backup/*/snapshots/*/activity/lock"))
+
+
+def find(state_dir, run, root=""):
+    # type: (str, Callable[[List[str]], Any], str) -> List[Dict[str, str]]
+    """Return kind (file, process or package) and name of each item. root prefixes the fixed paths in tests."""
+    directories = {path for backup in leftovers.backups(state_dir) for path in leftovers.service_directories(backup)}
+    paths = [path for pattern in FILES for path in sorted(glob.glob(root + pattern))]
+    for directory in sorted(directories):
+        paths += matches(os.path.dirname(directory), os.path.basename(directory) + ".dbfleet-*")
+    found = [("file", path_text(path)) for path in paths]
+    for name, pattern in LOCKS:
+        found += [("process", _process(name, lock)) for lock in matches(state_dir, pattern) if run_state.locked(lock)]
+    found += [("package", name + " (rebuilt on this node)") for name in _rebuilt_packages(run)]
+    return [{"kind": kind, "name": name} for kind, name in found]
+
+
+def _process(name, lock):
+    # type: (str, str) -> str
+    return "{0} (pid {1})".format(name, read_json(lock).get("pid")) if name == "recorder" else name
+
+
+def _rebuilt_packages(run):
+    # type: (Callable[[List[str]], Any]) -> List[str]
+    debs = run(["dpkg-query", "-W", "-f", "${Package} ${Status} ${" + REBUILT + "}\n"]).out
+    rpms = run(["rpm", "-qa", "--nodigest", "--nosignature", "--qf", "%{NAME} %{BUILDHOST}\n"]).out
+    lines = [line for line in (debs + rpms).splitlines() if line.endswith((" installed dbfleet.upgrade", " " + BUILD_HOST))]
+    return sorted(line.split()[0] for line in lines)

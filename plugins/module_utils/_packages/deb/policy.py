@@ -1,0 +1,40 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the rules of a node's apt and dpkg that concern an installation."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import re
+import tempfile
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+STATUS = "Package: {name}\nStatus: install ok installed\nVersion: {version}\nArchitecture: {arch}\nDescription: x\n"
+
+
+def pins(package, run, root=""):
+    # type: (Dict[str, Any], Callable[[List[str]], Any], str) -> List[str]
+    """Return how apt's preferences oppose a version. apt itself decides, on a status file in which that version is installed."""
+    if not glob.glob(root + "/etc/apt/preferences") + glob.glob(root + "/etc/apt/preferences.d/*"):
+        return []
+    with tempfile.NamedTemporaryFile(prefix="dbfleet-") as status:
+        status.write(to_bytes(STATUS.format(**package)))
+        status.flush()
+        options = ["-o", "Dir::State::status=" + status.name, "-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="]
+        text = run(["apt-cache"] + options + ["policy", package["name"]]).out
+    candidate = re.search(r"(?m)^ +Candidate: (\d\S*)", text)
+    if candidate and is_newer(package["version"], candidate.group(1), "dpkg"):
+        return ["an apt pin selects {0}, so the next apt-get upgrade would downgrade it".format(candidate.group(1))]
+    return ["an apt pin gives it a negative priority"] if re.search(r"(?m)^ \*\*\* \S+ -\d+", text) else []

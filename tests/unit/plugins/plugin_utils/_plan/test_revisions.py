@@ -1,0 +1,71 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A new package revision of the running version."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import back, node, plan
+
+UPGRADE, REVISION = "influxdb-1.3.9-1.4.3", "influxdb-1.4.3_1-1.4.3_1+u4"
+CHANGE = {"id": REVISION, "source": "1.4.3", "target": "1.4.3"}
+
+
+def installed(version, manager="dpkg"):
+    return {
+        "version": "1.4.3",
+        "package": {"version": version, "manager": manager},
+        "state": {"backups": [UPGRADE, REVISION]},
+    }
+
+
+@pytest.mark.parametrize(
+    ("package", "version"),
+    [
+        ("2.4.22-3.el9_3", "2.4.22"),
+        ("2.4.22-3.el9_5.1", "2.4.22"),
+        ("3.2.1.1-1.el8", "3.2.1"),
+        ("3.3.2.1.1~jammy", "3.3.2"),
+        ("1.0.0.5-512", "1.0.0.5"),
+    ],
+)
+def test_vendors_spellings(package, version):
+    assert same(package, version)
+
+
+@pytest.mark.parametrize(
+    ("offered", "is_update"),
+    [("1.4.3-10", True), ("1.4.3-2", False), ("1.4.3-1", False), ("1.8.10-1", False), ("", False)],
+)
+def test_only_a_newer_package_of_the_version_counts(offered, is_update):
+    assert bool(changes.revision(installed("1.4.3-2"), {"package_version": offered})) == is_update
+
+
+def test_it_is_planned_as_an_upgrade_with_a_backup_of_its_own():
+    [one] = plan(node("a", version="1.4.3", revision=["1.4.3-1", "1.4.3-1+u4"])).nodes
+    assert (one.state, one.backup_id, one.reason) == (
+        "upgrade",
+        REVISION,
+        "New package revision: 1.4.3-1 to 1.4.3-1+u4",
+    )
+
+
+@pytest.mark.parametrize(("offered", "verdict"), [("1.4.3-1+u4", "go"), ("1.4.3-1+u5", "refused")])
+def test_an_interrupted_one_resumes_with_its_own_package(offered, verdict):
+    assert plan(node("a", version="1.4.3", revision=["1.4.3-1+u4", offered], unfinished=CHANGE)).verdict == verdict
+
+
+@pytest.mark.parametrize(("package", "last"), [("1.4.3-1+u4", REVISION), ("1.4.3-1", UPGRADE)])
+def test_rollbacks_undo_one_change_after_the_other(package, last):
+    assert changes.last_change(installed(package), changes.swap_id("influxdb"), "1.4.3")["id"] == last
+
+
+def test_a_clusters_rollback_leaves_the_nodes_that_never_got_it():
+    older = {"id": UPGRADE, "source": "1.3.9", "target": "1.4.3"}
+    made = back(node("a", "c", version="1.4.3", last=CHANGE), node("b", "c", version="1.4.3", last=older))
+    assert {one.name: one.state for one in made.nodes} == {"a": "upgrade", "b": "nothing"}

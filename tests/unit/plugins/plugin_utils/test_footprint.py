@@ -1,0 +1,50 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the plan announces besides the package."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.footprint import footprint
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import node, plan
+
+NODE = {"service": {"name": "influxdb"}, "config_path": "/etc/own.conf", "settings": {"index_version": "inmem"}}
+FACTS = {
+    "fleet_role": "influxdb",
+    "fleet_node": {"version": "1.8.10"},
+    "fleet_wish": {"target_version": "1.12.4"},
+    "fleet_packages": {"old": {"path": "old.deb"}},
+    "influxdb_node": NODE,
+}
+TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
+
+
+@pytest.mark.parametrize(
+    ("facts", "words"),
+    [
+        (TSI, "/etc/default/influxdb.dbfleet"),
+        ({"fleet_packages": {"old": {}}}, "Rebuilds"),
+        ({"fleet_config": {"diff": "-x"}}, "Edits /etc/own.conf"),
+        ({"influxdb_uses_snapshot": True}, "recorder"),
+        ({"__fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
+        ({"fleet_role": "cloudant_to_new_cluster"}, "validate_doc_update"),
+    ],
+)
+def test_an_item_is_listed_only_where_it_applies(facts, words):
+    assert [words in "\n".join(footprint(one)) for one in (FACTS, {**FACTS, **facts})] == [False, True]
+
+
+def test_a_guard_that_is_turned_off_is_not_listed():
+    assert footprint({**FACTS, **TSI, "influxdb_compaction_guard": "false"}) == footprint(FACTS)
+
+
+def test_the_plan_keeps_the_list_and_shows_each_item_once():
+    made = read_plan(plan(node("a", footprint=["Shared", "Own"]), node("b", footprint=["Shared"])).to_dict())
+    assert "Besides the package, on a, b\n  - Shared\n\nBesides the package, on a\n  - Own" in table(made).replace(
+        " and ", ", "
+    )
