@@ -32,7 +32,7 @@ def refused(fleet: Fleet, *expected: str, **extra: Any) -> Run:
     run = fleet.run(**extra)
     assert run.code != 0, run.text
     for words in expected:
-        assert words in run.text
+        assert words in run.text or words in " ".join(run.text.split())
     assert "Nothing was changed" in run.text
     assert {host: fleet.effects(host) for host in fleet.hosts} == before
     return run

@@ -77,6 +77,7 @@ def _up(options: argparse.Namespace) -> None:
         balancers=options.balancers,
         keep_bytecode=options.keep_bytecode,
         net_admin=options.net_admin,
+        hardened=options.hardened or "",
         size=options.size,
         indexes=options.index,
         extra_packages=tuple(options.extra.replace(",", " ").split()),
@@ -196,6 +197,9 @@ def _parser() -> argparse.ArgumentParser:
         "--keep-bytecode", action="store_true", help="compile Ansible's modules once for all nodes, not for every task"
     )
     up.add_argument("--net-admin", action="store_true", help="let nodes filter their own traffic")
+    up.add_argument(
+        "--hardened", choices=["027", "077"], help="use sudo with this umask, and mount /tmp and /var noexec"
+    )
     up.add_argument("--prefix", metavar="PREFIX", help="node names are PREFIX1, PREFIX2, ... (influx, db)")
     up.add_argument(
         "--inventory", type=Path, metavar="FILE", help="where to write the inventory (default: in the cache)"

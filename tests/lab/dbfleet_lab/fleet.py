@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from dbfleet_lab import artifacts, inventory, keys, packages
+from dbfleet_lab import artifacts, hardening, inventory, keys, packages
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.images import IMAGES
 from dbfleet_lab.node import BARE, Node
@@ -51,6 +51,8 @@ class Fleets:
             else:
                 for product in products:
                     product.provision(fleet)
+            if spec.hardened:
+                in_parallel(lambda node: hardening.harden(node, self.podman, spec.hardened), fleet.nodes)
             text = inventory.render(fleet, products, keys.ssh_key(self.cache))
             target = inventory_file or folder / "inventory.yml"
             target.parent.mkdir(parents=True, exist_ok=True)
@@ -85,6 +87,8 @@ class Fleets:
             for product in products
             for node in product.nodes(spec)
         ]
+        if spec.hardened:
+            wanted = [node if node.kind.systemd else replace(node, needs=(*node.needs, "sudo")) for node in wanted]
         if spec.net_admin:
             wanted = [replace(node, capabilities=(*node.capabilities, "NET_ADMIN")) for node in wanted]
         nodes = in_parallel(lambda node: node.boot(self.podman, key, spec.keep_bytecode), wanted)

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from dbfleet_lab import hardening
 from dbfleet_lab.node import Node
 from dbfleet_lab.product import Fleet, Product
 
@@ -30,6 +31,7 @@ def render(fleet: Fleet, products: Sequence[Product], key: Path) -> str:
         "ansible_ssh_args": " ".join(f"-o {option}" for option in SSH_OPTIONS),
         # A new fleet may reuse an old one's addresses, and must not reuse its SSH connections.
         "ansible_control_path_dir": str(fleet.folder / "cp"),
+        **(hardening.VARIABLES if fleet.spec.hardened else {}),
     }
     tree: dict[str, dict[str, dict[str, Any]]] = {}
     for product in products:

@@ -37,6 +37,8 @@ class FleetSpec:
     balancers: int = 0
     keep_bytecode: bool = False
     net_admin: bool = False
+    hardened: str = ""
+    """The umask of hardened nodes, or nothing."""
     size: str = "tiny"
     """The size of production data."""
     indexes: tuple[str, ...] = ()

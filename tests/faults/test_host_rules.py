@@ -1,0 +1,173 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The package manager's rules, the service's definition, and new revisions of a version."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+import test_cloudant_db as couchdb
+import test_influxdb_enterprise as enterprise
+from conftest import LAB, Fleet, packages
+from test_refusals import refused
+from test_rpm import BOTH, REPOSITORIES, TOOLS
+
+from dbfleet_lab import variants
+
+Start = Callable[..., Any]
+OLD, NEW = packages() / "influxdb_1.3.9_amd64.deb", packages() / "influxdb_1.4.3_amd64.deb"
+OFFERED = {"repository": "influxdb"}
+UNIT = "/lib/systemd/system/influxdb.service"
+KEY = "gpg -q --batch --passphrase '' --quick-generate-key lab@localhost rsa2048 sign; gpg --armor --export > /srv/lab.asc"
+
+
+def put(one: Fleet, node: str, *files: Path) -> None:
+    """Copy files to /srv/lab."""
+    for file in files:
+        script = f"mkdir -p /srv/lab; cat > /srv/lab/{file.name}"
+        subprocess.run([LAB, "exec", one.name, node, "--", "sh", "-c", script], input=file.read_bytes(), check=True)
+
+
+def done(one: Fleet, status: str = "done", **extra: Any) -> str:
+    run = one.run(**extra)
+    assert (run.code, set(run.statuses().values())) == (0, {status}), run.text
+    return run.text
+
+
+@pytest.mark.sample
+def test_dnf_signatures_locks_and_revisions(fleet: Start, tmp_path: Path) -> None:
+    one = fleet("--image", "rhel8", "--with", TOOLS["dnf"] + ",gnupg", fleet_package=OFFERED)
+    put(one, "influx1", *(variants.influxdb_rpm(NEW, tmp_path, release) for release in ("1.el9_3", "2.el9_5.1")))
+    publish = "cd /srv/lab; createrepo_c -q .; dnf -q clean all; dnf -q makecache"
+    configure = REPOSITORIES["dnf"].replace("gpgcheck=0", "gpgcheck=1")
+    one.sh("influx1", f"set -e; mkdir -p /etc/yum.repos.d; {configure}; {publish}")
+    refused(one, "has no valid signature", "gpgcheck is on for lab")
+    one.sh(
+        "influx1",
+        f"set -e; {KEY}; rpmsign -D '_gpg_name lab@localhost' -D '__gpg /usr/bin/gpg' --addsign /srv/lab/*.rpm; {publish}",
+    )
+    refused(one, "a key that rpm lacks", "rpm --import")
+    one.sh(
+        "influx1",
+        """set -e; rpm --import /srv/lab.asc; cd /etc/dnf; echo localpkg_gpgcheck=1 >> dnf.conf
+        printf '[main]\\nenabled=1\\nlocklist=/etc/dnf/locks\\n' > plugins/versionlock.conf; touch locks""",
+    )
+    refused(one, "package-refused", "localpkg_gpgcheck", fleet_package=BOTH)
+    one.sh("influx1", "echo 'influxdb-0:1.3.9-1.*' > /etc/dnf/locks")
+    assert one.run().code != 0
+    one.sh("influx1", ": > /etc/dnf/locks; echo '%_pkgverify_level all' > /etc/rpm/macros.verify")
+    done(one)
+    assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.4.3-2.el9_5.1.x86_64"
+    done(one, playbook="rollback", fleet_hosts="influxdb")  # The rebuilt package is exempt.
+    assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"
+
+
+def test_apt_signatures_and_pins(fleet: Start, tmp_path: Path) -> None:
+    one = fleet("--with", "apt-utils,gnupg", fleet_package=OFFERED)
+    put(one, "influx1", OLD, NEW)
+    one.sh(
+        "influx1",
+        """set -e; cd /srv/lab; apt-ftparchive packages . > Packages; apt-ftparchive release . > ../Release; mv ../Release .
+        rm -f /etc/apt/sources.list.d/*; echo 'deb file:/srv/lab ./' > /etc/apt/sources.list
+        apt-get update --allow-insecure-repositories""",
+    )
+    refused(one, "package-repository", "authenticated")
+    one.sh(
+        "influx1",
+        f"""set -e; {KEY}; cp /srv/lab.asc /etc/apt/trusted.gpg.d/; cd /srv/lab; gpg --clearsign -o InRelease Release; apt-get update
+        printf 'Package: influxdb\\nPin: version 1.3.*\\nPin-Priority: 1001\\n' > /etc/apt/preferences.d/influxdb""",
+    )
+    refused(one, "package-pinned", "an apt pin selects 1.3.9-1")
+    one.sh("influx1", "sed -i s/1.3/1.4/ /etc/apt/preferences.d/influxdb")
+    done(one)
+    done(one, "nothing")
+    (tmp_path / "2").mkdir()
+    put(one, "influx1", variants.derive(NEW, tmp_path / "2", "+deb12u1"))
+    one.sh(
+        "influx1",
+        """set -e; cd /srv/lab; rm *Release; apt-ftparchive packages . > Packages; apt-ftparchive release . > ../Release
+        gpg --clearsign -o InRelease ../Release; apt-get update""",
+    )
+    done(one)
+    assert one.sh("influx1", "dpkg-query -W -f '${Version}' influxdb") == "1.4.3-1+deb12u1"
+
+
+@pytest.mark.sample
+def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_path: Path) -> None:
+    """Into and out of the layout of 1.11.8."""
+    shared, usual = "/usr/share/influxdb/scripts", "/usr/lib/influxdb/scripts"
+    middle = {"file": str(variants.derive(NEW, tmp_path, edit=variants.wrapper_in(shared)))}
+    last = variants.derive(packages() / "influxdb_1.8.10_amd64.deb", tmp_path, edit=variants.wrapper_in(usual))
+    onward = {"fleet_target_version": "1.8.10", "fleet_package": {"file": str(last)}}
+    one = fleet()
+    done(one, fleet_package=middle)
+    assert f"ExecStart={shared}" in one.sh("influx1", f"cat {UNIT}")
+    one.sh("influx1", f"cp {UNIT} /root/unit; sed -i s/65536/4000/ {UNIT}; systemctl daemon-reload")
+    refused(one, "service-file-dangling", f"{shared}/influxd-systemd-start.sh", **onward)
+    one.sh("influx1", f"cp /root/unit {UNIT}; systemctl daemon-reload")
+    done(one, **onward)
+    assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}")
+    done(one, playbook="rollback", fleet_hosts="influxdb")
+    assert one.version("influx1") == "1.4.3"
+    one.sh("influx1", f"cmp {UNIT} /root/unit")
+
+
+def test_a_link_of_the_services_user_is_not_followed(fleet: Start) -> None:
+    one = fleet()
+    one.sh(
+        "influx1",
+        """set -e; systemctl stop influxdb; cd /var/lib/influxdb; mkdir -m 755 /srv/victim; cp -a meta/meta.db /srv/victim; rm -r meta
+        chown root: /srv/victim/meta.db; chmod 644 /srv/victim/meta.db; runuser -u influxdb ln -- -s /srv/victim meta
+        systemctl start influxdb""",
+    )
+    refused(one, "link-unsafe", "/var/lib/influxdb/meta")
+
+
+REVISED: dict[str, tuple[tuple[str, ...], type[Fleet], str, str]] = {
+    "influxdb": ((), Fleet, "1.3.9", "influxdb_1.3.9_amd64.deb"),
+    "influxdb_enterprise": (
+        enterprise.OPTIONS,
+        enterprise.Cluster,
+        "1.1.2",
+        enterprise.PACKAGE.replace("1.2.0", "1.1.2"),
+    ),
+    "cloudant_db": (("--product", "couchdb"), couchdb.Cluster, "3.2.2", "couchdb_3.2.2_amd64.deb"),
+    "cloudant_lb": (
+        ("--product", "couchdb", "--balancers", "2", "--data", "none"),
+        Fleet,
+        "2.6.12",
+        "haproxy_2.6.12_amd64.deb",
+    ),
+}
+
+
+@pytest.mark.parametrize("playbook", REVISED)
+def test_a_new_revision_is_rolled_out_and_back(fleet: Start, tmp_path: Path, playbook: str) -> None:
+    options, kind, version, file = REVISED[playbook]
+    for source in packages().glob(file.replace("{{ influxdb_enterprise_package }}", "influxdb-*")):
+        variants.derive(source, tmp_path / "new", "+u4")
+    one = fleet(*options, kind=kind)
+    target = {
+        "playbook": playbook,
+        "fleet_target_version": version,
+        "fleet_package": {"file": str(tmp_path / "new" / file)},
+    }
+    nodes = ["lb1", "lb2"] if playbook == "cloudant_lb" else list(one.hosts)
+
+    def revised() -> list[bool]:
+        return ["+u4" in one.sh(node, "dpkg-query -W") for node in nodes]
+
+    assert "+u4" in done(one, **target).rpartition("fleet : Report]")[2]
+    assert all(revised())
+    done(one, "nothing", **target)
+    status = one.run(playbook="status", fleet_hosts=playbook)
+    assert all(node["rollback_to"] for node in json.loads((status.reports / "status.json").read_text())["nodes"]), (
+        status.text
+    )
+    done(one, playbook="rollback", fleet_hosts=playbook)
+    assert not any(revised())
