@@ -105,6 +105,15 @@ def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) ->
     arrived(one, run, acknowledged)
 
 
+def test_a_cluster_is_rolled_back(fleet: Callable[..., Any]) -> None:
+    one = start(fleet, 3)
+    before = one.holdings()
+    done(one, one.run(), before)
+    run = rollback(one)
+    assert run.code == 0, run.text[-6000:]
+    back(one, before)
+
+
 def arrived(one: Legacy, run: Run, acknowledged: dict[str, int]) -> None:
     assert run.code == 0, run.text[-6000:]
     stored = {

@@ -21,7 +21,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, links, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution, links, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import (
     ownership,
@@ -46,8 +46,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NOEXEC = 8
-"""ST_NOEXEC of statvfs(3), which Python 2.7 has no name for."""
+UNPACKED = 3
+"""A copy of the installer and its content, in multiples of its size."""
 PAUSE = 0.5
 
 
@@ -102,12 +102,13 @@ class Host(object):
         """Run and log a command in its own session, so that it survives a lost SSH connection."""
         os.close(os.open(self.log.path, os.O_WRONLY | os.O_CREAT, 0o600))
         position = self.log.position()
-        process = launch(["setsid"] + argv, self.log.path)
-        started = Processes().process(process.pid)
-        write_json(self._running, {"pid": process.pid, "ticks": started.ticks if started else 0, "command": argv})
-        code = finish(process, self._timeout)
-        if code is None:
-            raise _still_running(" ".join(argv), self._timeout)
+        with execution.self_extracting(argv) as command:
+            process = launch(["setsid"] + command, self.log.path)
+            started = Processes().process(process.pid)
+            write_json(self._running, {"pid": process.pid, "ticks": started.ticks if started else 0, "command": argv})
+            code = finish(process, self._timeout)
+            if code is None:
+                raise _still_running(" ".join(argv), self._timeout)
         os.unlink(self._running)
         return Result(code, self.log.text(position), "")
 
@@ -213,13 +214,8 @@ def check_program(path):
             "copy the installer to the node again, and not the page or the archive around it",
             reason="installer",
         )
-    if os.statvfs(path).f_flag & NOEXEC:
-        raise FleetError(
-            "{0} is on a file system that is mounted noexec".format(path),
-            "a file system that allows execution",
-            "copy the installer to another directory",
-            reason="installer",
-        )
+    if execution.is_noexec(path) or execution.is_noexec(execution.TEMPORARY):
+        execution.require_room(path, UNPACKED)
 
 
 def _still_running(command, limit):

@@ -18,11 +18,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
 
 try:
-    from typing import Iterator  # noqa: F401 (read by type comments)
+    from typing import Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NOEXEC = 8  # ST_NOEXEC of statvfs(3)
+TEMPORARY = "/tmp"
 COPIES = "/usr/lib/dbfleet"
 """On the file system that the package is installed to. It has one directory for each process that uses it."""
 
@@ -59,16 +60,43 @@ def runnable(path):
 
 def _copy(path, copy):
     # type: (str, str) -> None
-    problem = "it is mounted noexec too" if is_noexec(COPIES) else ""
-    try:
-        links.make_dirs(os.path.dirname(copy), 0o755)
-        files.replace_file(path, copy, -1, -1, stat.S_IMODE(os.stat(path).st_mode) & 0o755)
-    except EnvironmentError as error:
-        problem = str(error)
-    if problem:
+    require_room(path)
+    links.make_dirs(os.path.dirname(copy), 0o755)
+    files.replace_file(path, copy, -1, -1, stat.S_IMODE(os.stat(path).st_mode) & 0o755)
+
+
+@contextlib.contextmanager
+def self_extracting(argv):
+    # type: (List[str]) -> Iterator[List[str]]
+    """Yield a command that works although it runs what it unpacks in the temporary directory."""
+    if not is_noexec(TEMPORARY):
+        yield argv
+        return
+    directory = os.path.join(COPIES, str(os.getpid()), "tmp")
+    links.make_dirs(directory, 0o755)
+    yield ["env", "TMPDIR=" + directory] + argv
+    # After an error the command may still be running. remove_abandoned() then cleans up.
+    files.remove_entry(directory)
+    if not list_dir(os.path.dirname(directory)):
+        os.rmdir(os.path.dirname(directory))
+    remove_abandoned()
+
+
+def require_room(path, copies=1):
+    # type: (str, int) -> None
+    """Raise FleetError unless COPIES can hold and run a file of this size several times."""
+    place = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
+    system = os.statvfs(place)
+    problems = (
+        (is_noexec(place), "it is mounted noexec too"),
+        (not os.access(place, os.W_OK), "it cannot be written"),
+        (system.f_bavail * system.f_frsize < copies * os.path.getsize(path), "it is full"),
+    )
+    for problem in [text for applies, text in problems if applies]:
         raise FleetError(
-            "{0} is on a file system that is mounted noexec, and cannot run from {1}: {2}".format(path, COPIES, problem),
-            remedy="set fleet_state_dir to a directory from which programs may run",
+            "{0} needs a file system that is not mounted noexec, and cannot run from {1}: {2}".format(path, COPIES, problem),
+            remedy="allow programs in fleet_state_dir and {0} for the run".format(TEMPORARY),
+            reason="installer",
         )
 
 
@@ -85,7 +113,7 @@ def remove_abandoned():
 def shared_temporary_directory(prefix):
     # type: (str) -> str
     """Create a directory that can be handed to another user, who must be able to enter its parents."""
-    usable = [path for path in (tempfile.gettempdir(), "/tmp", "/var/tmp") if os.path.isdir(path) and _is_public(os.path.realpath(path))]
+    usable = [path for path in (tempfile.gettempdir(), TEMPORARY, "/var/tmp") if os.path.isdir(path) and _is_public(os.path.realpath(path))]
     return tempfile.mkdtemp(prefix=prefix, dir=usable[0] if usable else None)
 
 

@@ -100,6 +100,7 @@ def _to_enterprise(facts: Facts) -> Iterator[str]:
 
 def _cloudant_local() -> Iterator[str]:
     yield "Runs the vendor's uninstaller and installer, which leave /root/cloudant and regenerate the configuration"
+    yield "Runs them from a temporary directory in /usr/lib/dbfleet, if /tmp or the state directory is mounted noexec"
 
 
 def _database(facts: Facts) -> Iterator[str]:

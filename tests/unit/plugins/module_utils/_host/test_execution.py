@@ -42,6 +42,13 @@ def test_without_any_place_the_error_names_the_variable(program, monkeypatch):
         pass
 
 
+def test_an_installer_unpacks_where_programs_may_run(program, monkeypatch):
+    monkeypatch.setattr(execution, "is_noexec", lambda path: path == "/tmp")
+    with execution.self_extracting(["mktemp"]) as argv:
+        assert command.run_command(argv).out.startswith(execution.COPIES)
+    assert not os.path.exists(execution.COPIES)
+
+
 def test_a_private_tmpdir_is_not_handed_to_another_user(tmpdir, monkeypatch):
     tmpdir.chmod(0o700)
     monkeypatch.setattr(tempfile, "tempdir", str(tmpdir))
