@@ -183,3 +183,7 @@ service-file-dangling:
   severity: error
   meaning: An edited unit, drop-in or script uses a file that the new package does not have.
   action: Use the packaged unit, or a copy of that file.
+service-script-replaced:
+  severity: warning
+  meaning: The service starts a packaged script that was edited. The installation replaces it.
+  action: Move the change to a drop-in or an environment file. For InfluxDB, the backup has a copy of the script.

@@ -46,6 +46,8 @@ SECRET_SETTING = re.compile(
 UNMASKABLE = ("\0", '"""', "'''")
 """In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
 
+PROXIES = ("http_proxy", "https_proxy", "all_proxy")
+
 
 def look(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
@@ -95,6 +97,7 @@ def _product(names, options, init, run, root):
         "service": found,
         "processes": processes,
         "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
+        "has_proxy": bool(main) and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
     }
 
 

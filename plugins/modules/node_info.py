@@ -130,6 +130,9 @@ node:
     environment:
       description: The variables with the prefix in the running service's environment, secrets masked. Empty if it does not run.
       type: dict
+    has_proxy:
+      description: Whether that environment names an HTTP proxy.
+      type: bool
     state:
       description:
         - C(exists), C(lock) (the lock file's content), C(swap) (C(id), C(state), C(step), C(finished), C(outcome) and C(running)),

@@ -179,6 +179,11 @@ dangling:
   returned: success
   type: list
   elements: dict
+overwritten:
+  description: The edited scripts that O(service) starts and that the installation replaces or removes.
+  returned: success
+  type: list
+  elements: str
 unrotated:
   description: The logrotate files that are removed although O(service) logs to a file.
   returned: success

@@ -66,6 +66,9 @@ options:
   backup_id:
     description: The change that the package is to roll back. It selects the revision of O(version) that the change began with.
     type: str
+  service:
+    description: For a rollback, fail if an edited unit or script of this service uses a file that the package does not have.
+    type: str
   unpack:
     description: Also unpack the package into this directory, replacing its content.
     type: path
@@ -150,7 +153,8 @@ tried:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import service_files, staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -175,6 +179,8 @@ def stage(options, check_mode):
     }
     chosen = [sources[name] for name in options["sources"]]
     found = staging.obtain(chosen, wanted, options["dest"], packages, check_mode)
+    if options.get("service") and not binary:
+        service_files.require_usable(found["path"], options["name"], options["service"], run_command)
     if not options["unpack"] or check_mode:
         return found
     staging.unpack(found["path"], options["unpack"], binary)
@@ -194,6 +200,7 @@ def main():
             "path": {"type": "path"},
             "sha256": {"type": "str"},
             "backup_id": {"type": "str"},
+            "service": {"type": "str"},
             "unpack": {"type": "path"},
             "binary": {"type": "path"},
         },

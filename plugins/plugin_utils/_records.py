@@ -56,6 +56,7 @@ class NodeInfo(TypedDict):
     service: Facts
     processes: list[Facts]
     environment: Mapping[str, str]
+    has_proxy: bool
     state: Facts
     disk: Facts
 

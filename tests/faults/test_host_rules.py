@@ -109,12 +109,31 @@ def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_pat
     assert f"ExecStart={shared}" in one.sh("influx1", f"cat {UNIT}")
     one.sh("influx1", f"cp {UNIT} /root/unit; sed -i s/65536/4000/ {UNIT}; systemctl daemon-reload")
     refused(one, "service-file-dangling", f"{shared}/influxd-systemd-start.sh", **onward)
-    one.sh("influx1", f"cp /root/unit {UNIT}; systemctl daemon-reload")
-    done(one, **onward)
-    assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}")
+    one.sh(
+        "influx1", f"cp /root/unit {UNIT}; systemctl daemon-reload; echo '# mine' >> {shared}/influxd-systemd-start.sh"
+    )
+    assert "service-script-replaced" in done(one, **onward)
+    assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}; grep -r '# mine' /var/lib/dbfleet/backup/*/files")
+    pid = one.sh(
+        "influx1", f"cp {UNIT} /root/new; sed -i s/65536/4000/ {UNIT}; systemctl daemon-reload; pgrep -x influxd"
+    )
+    assert "rollback package does not have" in one.run(playbook="rollback", fleet_hosts="influxdb").report["verdict"]
+    assert one.sh("influx1", f"cp /root/new {UNIT}; systemctl daemon-reload; pgrep -x influxd") == pid
     done(one, playbook="rollback", fleet_hosts="influxdb")
     assert one.version("influx1") == "1.4.3"
     one.sh("influx1", f"cmp {UNIT} /root/unit")
+
+
+def test_a_script_that_the_service_cannot_run_is_found_before_the_stop(fleet: Start, tmp_path: Path) -> None:
+    def edit(tree: Path) -> None:
+        variants.wrapper_in("/usr/lib/influxdb/scripts")(tree)
+        (tree / "usr/lib/influxdb/scripts/influxd-systemd-start.sh").chmod(0o744)
+
+    one = fleet()
+    pid = one.sh("influx1", "pgrep -x influxd")
+    run = one.run(fleet_package={"file": str(variants.derive(NEW, tmp_path, edit=edit))})
+    assert "influxd-systemd-start.sh" in run.report["verdict"], run.text
+    assert (run.statuses(), one.sh("influx1", "pgrep -x influxd")) == ({"influx1": "rolled_back"}, pid)
 
 
 def test_a_link_of_the_services_user_is_not_followed(fleet: Start) -> None:

@@ -42,7 +42,7 @@ def resolve(path, depth=0):
             if owner not in (0, os.geteuid()) and owner != _owner(found):
                 raise FleetError(
                     "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not".format(link, owner, found),
-                    remedy="remove it, or if it is intended, give it to root: chown -h root {0}".format(link),
+                    remedy="remove it; or, if the service may own the target, give the link to root: chown -h root {0}".format(link),
                     reason="link-unsafe",
                 )
     return found

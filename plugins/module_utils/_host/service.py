@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text, user_name
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -135,11 +135,22 @@ class Systemd(object):
         # type: () -> None
         """Raise FleetError if the unit starts a program that does not exist, which would end with 203/EXEC."""
         programs = [command[0] for command in service_info.start_commands(self.name, self._run) if os.path.isabs(command[0])]
-        for program in [path for path in programs if not os.access(path, os.X_OK)]:
+        for program in [path for path in programs if not os.access(path, os.X_OK)] + self._forbidden_program():
             raise FleetError(
-                "the unit {0} starts {1}, which is missing or not executable with this package".format(self.name, program),
+                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(self.name, program),
                 remedy="correct the unit or drop-in (systemctl cat {0})".format(self.name),
             )
+
+    def _forbidden_program(self):
+        # type: () -> List[str]
+        """Return the main program if only its owner may run it, who is not the unit's user. InfluxDB 1.8.7 shipped such a script."""
+        shown = self._run(["systemctl", "show", self.name, "--property", "User,ExecStart,ExecStartEx"]).out
+        user, program = re.search(r"(?m)^User=(\S+)", shown), re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
+        if not (user and program and os.path.exists(program.group(1))) or re.search(r"flags=[^;]*(privileged|no-setuid)", shown):
+            return []
+        info = os.stat(program.group(1))
+        may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), user_name(info.st_uid))
+        return [] if may_run else [program.group(1)]
 
     def extend_start_timeout(self, seconds):
         # type: (float) -> None

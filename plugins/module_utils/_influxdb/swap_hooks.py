@@ -71,7 +71,8 @@ class StorageHooks(Hooks):
         """An inmem index is rebuilt at each start, so a compaction cannot corrupt it."""
         if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
             return False
-        return self._params["index_version"] == "tsi1" or bool(matches(os_path(self._params["data_dir"]), "*/*/*/index"))
+        policies = [path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != "_series"]
+        return self._params["index_version"] == "tsi1" or any(matches(path, "*/index") for path in policies)
 
     def _was_guarded(self):
         # type: () -> bool

@@ -35,8 +35,8 @@ IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
 def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
-    common = {"unsafe_links": links.unsafe(replaced + package.get("directories", [])), "kept": [], "dangling": [], "unrotated": []}  # type: Dict[str, Any]
-    common["noexec"] = is_noexec(package.get("state_dir") or "/")
+    common = {"unsafe_links": links.unsafe(replaced + package.get("directories", []))}  # type: Dict[str, Any]
+    common.update(kept=[], dangling=[], overwritten=[], unrotated=[], noexec=is_noexec(package.get("state_dir") or "/"))
     if package.get("binary"):
         targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
         return dict(common, manager="archive", status="", unmet=[], displaced=[], diverted=[], fixed=unreplaceable(targets, [], mounts))

@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import listed_files
@@ -28,19 +29,21 @@ SCRIPT_BYTES = 1 << 16
 
 def predict(package, manager, run):
     # type: (Dict[str, Any], str, Callable[..., Any]) -> Dict[str, Any]
-    """Return kept, dangling and unrotated of node_install_info. package: the module's parameters."""
+    """Return kept, dangling, overwritten and unrotated of node_install_info. package: the module's parameters."""
     name = package["name"]
     found = service_info.service(package["service"], service_info.init_system(run), [], run)
     is_rpm = manager == "rpm"
     records = (Rpm if is_rpm else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
     listed = run(["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]).out
     staying = set(map(_normal, package["files"] + ([] if is_rpm else [one.path for one in records.conffiles().listed(name)])))
-    removed = {_normal(path) for path, _location in listed_files(listed) if not os.path.isdir(path)} - staying
+    owned = {_normal(path) for path, _location in listed_files(listed) if not os.path.isdir(path)}
+    removed = owned - staying
     files = [path for path in service_info.service_files(found) if os.path.isfile(path) and os.path.getsize(path)]
     kept = [path for path in files if package["keep_unit"] or not records.brought(name, path)]
     # A drop-in can replace the unit's commands, so only the effective ones count.
     units = [path for path in kept if path in found["unit_files"]]
-    commands = PATH.findall(" ".join(word for one in service_info.start_commands(package["service"], run) for word in one)) if units else []
+    commands = PATH.findall(" ".join(word for one in service_info.start_commands(package["service"], run) for word in one))
+    packaged = [path for path in commands if _normal(path) in owned and _is_script(path) and not path.startswith("/etc/")]
     named = [(path, word) for path in units for word in _paths_in(path) if word in commands]
     scripts = [word for _path, word in named if _is_script(word) and not records.brought(name, word)]
     scripts += [path for path in kept if path in found["scripts"] and not found["unit_files"]]
@@ -49,8 +52,25 @@ def predict(package, manager, run):
     return {
         "kept": [path for path in kept if path in found["unit_files"][:1] + found["scripts"]],
         "dangling": [{"file": path, "path": word} for path, word in sorted(set(named)) if _normal(word) in removed],
+        "overwritten": sorted({path for path in packaged if not records.brought(name, path)}),
         "unrotated": sorted(path for path in removed if path.startswith("/etc/logrotate.d/") and logs_to_file),
     }
+
+
+def require_usable(path, name, service, run):
+    # type: (str, str, str, Callable[..., Any]) -> None
+    """Raise FleetError if an edited file of the service uses a file that the package at path lacks."""
+    if path.endswith(".rpm"):
+        files = run(["rpm", "-qlp", "--nosignature", path]).out.splitlines()
+    else:
+        files = re.findall(r"(?m) \.(/.*?)(?: -> .*| link to .*)?$", run(["dpkg-deb", "-c", path]).out)
+    package = {"name": name, "service": service, "files": files, "keep_unit": False}
+    for one in predict(package, "rpm" if path.endswith(".rpm") else "dpkg", run)["dangling"] if files else ():
+        raise FleetError(
+            "{file} was edited and stays, but it uses {path}, which the rollback package does not have".format(**one),
+            remedy="restore the packaged file and move your settings to a drop-in, or make it start the server directly",
+            reason="service-file-dangling",
+        )
 
 
 def _normal(path):

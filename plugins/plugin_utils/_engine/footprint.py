@@ -34,7 +34,7 @@ def _crosses(facts: Facts, first: Release) -> tuple[bool, bool]:
 def _package(facts: Facts) -> Iterator[str]:
     found = facts.get("__fleet_installation") or {}
     if not (facts.get("fleet_packages") or {}).get("old"):
-        yield "Rebuilds the installed package for a rollback, unless the package cache has it"
+        yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
     yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
     yield from (f"Removes the package {one['name']}" for one in facts.get("fleet_displaced") or ())
     yield from (f"Keeps {path} in place of the package's" for path in found.get("kept", ()))

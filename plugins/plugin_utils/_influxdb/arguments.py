@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.unit import WRAPPER
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import local_url
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
@@ -81,6 +82,7 @@ def files_of_service(node: Server) -> list[str]:
         *service["environment_files"],
         *service["unit_files"],
         *service["scripts"],
+        *(word for word in (service.get("exec") or "").split()[:1] if WRAPPER in word),
     ]
     return list(dict.fromkeys(paths))
 

@@ -33,6 +33,8 @@ ReportEntry = dict[str, Any]
 
 _BACKUP: Place = ("", "bind-address")
 _OLD_BACKUP: Place = ("meta", "bind-address")
+_SET_AHEAD = (("http", "https-insecure-certificate"), ("opentsdb", "insecure-certificate"))
+"""Keys that keep the old behavior. They must be set before the version that reads them starts."""
 _NO_REPORTS: Place = ("", "reporting-disabled")
 _DEBIAN_REPORTS: Place = ("", "reporting-enabled")
 
@@ -267,6 +269,8 @@ class _Merger:
     def _is_read(self, place: Place) -> bool:
         """Return whether the old version reads a key, by the table of keys or else by its printed defaults."""
         row = keys.find(place)
+        if row and place in _SET_AHEAD:
+            return row.read_by(self.source) or row.read_by(self.target)
         return row.read_by(self.source) if row else self._prints(place)
 
     def _prints(self, place: Place) -> bool:
@@ -450,7 +454,7 @@ class _Merger:
             yield finding(
                 "config-unknown",
                 "warning",
-                f"The running version ignores these keys, so they are dropped: {reasons}",
+                f"The running version ignores these keys, so they are disabled: {reasons}",
                 "check them for misspellings; set keys of the new version after the upgrade",
             )
 

@@ -17,8 +17,8 @@ PACKAGED_CONFIGURATIONS = ("/etc/influxdb/influxdb.conf", "/etc/influxdb/influxd
 def keeps_unit(node: Server) -> bool:
     """Return whether the unit must stay even if it is unedited, because the wrapper would not work with the node's customizations.
 
-    The wrapper takes the address from the default file, fails on IPv6, and writes to /var/lib/influxdb. A drop-in that starts the
-    server itself would hang in a forking unit.
+    The wrapper takes the address from the default file, fails on IPv6, and sends its probe through the service's proxy. A drop-in that
+    starts the server itself would hang in a forking unit.
     """
     service = node["service"]
     if not service.get("exec") or WRAPPER in service["exec"]:
@@ -29,6 +29,7 @@ def keeps_unit(node: Server) -> bool:
         drop_ins
         or service.get("user") != PACKAGED_USER
         or node["config_path"] not in PACKAGED_CONFIGURATIONS
+        or node.get("has_proxy")
         or ":" in http["host"]
         or any(name.startswith("INFLUXDB_HTTP_") for name in node["environment"])
     )

@@ -114,6 +114,10 @@ def _check_service_files(package: str, found: Facts) -> Iterator[Finding]:
             "restore the packaged file and move your settings to a drop-in, or copy the script to a path of your own"
         )
         yield finding("service-file-dangling", "error", message, remedy)
+    for path in found.get("overwritten", ()):
+        message = f"{path} was edited, and {package} replaces it, as any update would"
+        remedy = "move the change to a drop-in or to the service's environment file, or save the script now"
+        yield finding("service-script-replaced", "warning", message, remedy)
     for path in found.get("unrotated", ()):
         message = f"{package} removes {path}, but the service still logs to a file"
         yield finding("logrotate-removed", "warning", message, "save it now, and put it back afterwards")

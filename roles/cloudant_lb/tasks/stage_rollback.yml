@@ -6,6 +6,7 @@
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
     backup_id: "{{ fleet_plan_node.backup_id }}"
+    service: "{{ cloudant_lb_service }}"
   register: __cloudant_lb_old
 
 - name: Check that the old version accepts the current configuration

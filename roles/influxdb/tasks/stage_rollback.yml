@@ -13,6 +13,7 @@
         dest: "{{ fleet_state_dir }}/stage"
         sources: [cache]
         backup_id: "{{ fleet_plan_node.backup_id }}"
+        service: "{{ influxdb_service }}"
       register: __influxdb_old
 
     - name: Stage the configuration

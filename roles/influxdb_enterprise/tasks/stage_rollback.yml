@@ -7,6 +7,7 @@
     dest: "{{ fleet_state_dir }}/stage"
     sources: [cache]
     backup_id: "{{ fleet_plan_node.backup_id }}"
+    service: "{{ influxdb_enterprise_node.service.name }}"
   register: __influxdb_enterprise_old
 
 - name: Check that the old version reads the current settings with the same effect

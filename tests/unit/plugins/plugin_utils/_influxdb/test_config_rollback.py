@@ -31,6 +31,7 @@ def defaults(version):
         ("1.8.10", "1.12.4", "[http]\nprom-read-auth-enabled = true\n", False),
         ("1.8.10", "1.12.4", "[[udp]]\nenabled = true\nwriters = 4\n", False),
         ("1.8.10", "1.12.4", '[cluster]\nwrite-timeout = "1m"\n', False),
+        ("1.8.10", "1.12.4", "[http]\nhttps-insecure-certificate = true\n", True),
         ("1.3.9", "1.4.3", "", False),
         ("0.13.0", "1.8.10", "", True),
     ],

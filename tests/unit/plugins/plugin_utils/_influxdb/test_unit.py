@@ -24,6 +24,7 @@ NODE = {
     ("changes", "is_kept"),
     [
         ({}, False),
+        ({"has_proxy": True}, True),
         ({"service": {**SERVICE, "unit_files": [UNIT, DROP_INS + "override.conf"]}}, True),
         ({"service": {**SERVICE, "user": "metrics"}}, True),
         ({"config_path": "/etc/own.conf"}, True),

@@ -48,6 +48,7 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "save it",
         ),
         ({"dangling": [{"file": "/u", "path": "/s"}]}, "service-file-dangling", "error", "uses /s", "drop-in"),
+        ({"overwritten": ["/s"]}, "service-script-replaced", "warning", "/s was edited", "drop-in"),
         ({"unreadable": ["data.tar.zst"]}, "package-compression", "error", "(data.tar.zst)", "-Zgzip"),
         ({"unmet": [BREAKS]}, "package-conflicts", "error", "it breaks chronograf", "apt-get remove chronograf, if"),
         (

@@ -94,7 +94,7 @@ def test_an_invalid_version_is_refused(host):
 @pytest.mark.parametrize(
     "settings, directory, is_guarded",
     [
-        ({"index_version": "inmem"}, "1", False),
+        ({"index_version": "inmem"}, "../_series/00/index", False),
         ({"index_version": "inmem"}, "1/index", True),
         ({"index_version": "tsi1", "compaction_guard": False}, "1/index", False),
     ],
