@@ -20,4 +20,5 @@ bugfixes:
   - Packages - take a repository's newest revision, pass proxy variables to its download, and read Red Hat's revisions such as ``3.el9_5.1``.
   - influxdb and influxdb_enterprise roles - replace an unedited unit with the new package's. The old one could start a script that was gone.
   - influxdb_enterprise role - follow a linked private key, and check the modes of certificates and of the cluster's key.
+  - influxdb_shard_space - wait for a follower to show a change, instead of failing the migration of a cluster.
   - Work on hosts with a strict umask, a private ``TMPDIR``, or ``noexec`` on ``/tmp`` and ``/var``.

@@ -32,7 +32,7 @@ else rpm -qa; rpm -Va --nomtime --nodeps; fi; true"""
 """Names, modes and owners, without the contents of data directories, and the package manager's opinion."""
 ANNOUNCED = {
     r"/var/lib/dbfleet": "state directory",
-    r"/opt/couchdb/lib/\S+ 755 couchdb couchdb $": "",  # The lab's rpm does not own its directories.
+    r"/opt/couchdb/(lib|releases)/\S+ 755 couchdb couchdb $": "",  # The lab's rpm does not own its directories.
     r".*\.dbfleet-aside": "dbfleet-aside",
 }
 """What may stay, and the words in the plan that announce it."""

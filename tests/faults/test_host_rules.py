@@ -114,9 +114,7 @@ def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_pat
     )
     assert "service-script-replaced" in done(one, **onward)
     assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}; grep -r '# mine' /var/lib/dbfleet/backup/*/files")
-    pid = one.sh(
-        "influx1", f"cp {UNIT} /root/new; sed -i s/65536/4000/ {UNIT}; systemctl daemon-reload; pgrep -x influxd"
-    )
+    pid = one.sh("influx1", f"cp {UNIT} /root/new; echo '# mine' >> {UNIT}; systemctl daemon-reload; pgrep -x influxd")
     assert "rollback package does not have" in one.run(playbook="rollback", fleet_hosts="influxdb").report["verdict"]
     assert one.sh("influx1", f"cp /root/new {UNIT}; systemctl daemon-reload; pgrep -x influxd") == pid
     done(one, playbook="rollback", fleet_hosts="influxdb")

@@ -83,6 +83,8 @@ class Secured(Cluster):
             )
         for node in (*METAS, *DATA):
             self.sh(node, f"systemctl start {'influxdb' if node in DATA else 'influxdb-meta'}")
+        for node in DATA:
+            self.client(node).wait()
 
     def client(self, node: str) -> Influx:
         return Influx(self.address(node), ROOT, CA)

@@ -66,6 +66,9 @@ MICROSECONDS = {
     "y": 365 * 86400 * 1000000,
 }
 
+PAUSES = (0, 0.1, 0.4, 1.5, 3, 5)
+"""Seconds before each attempt to read a change back."""
+
 
 def duration(text, option):
     # type: (str, str) -> Fraction
@@ -218,18 +221,21 @@ class ShardSpace(object):
 
     def _seen(self, wanted):
         # type: (Dict[str, Dict[str, Any]]) -> Dict[str, Dict[str, Any]]
-        """Read the spaces back after a change."""
-        found = self._find()
-        for database in self._databases:
-            present, expected = found.get(database), wanted.get(database)
-            if (present and normalized(present)) != (expected and normalized(expected)):
-                raise FleetError(
-                    "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(present)),
-                    _shown(expected),
-                    "check the server's log, and whether another client changes its shard spaces",
-                    reason="no-effect",
-                )
-        return found
+        """Read the spaces back after a change. A follower applies it some time after the leader has accepted it."""
+        for pause in PAUSES:
+            time.sleep(pause)
+            found = self._find()
+            pairs = [(database, found.get(database), wanted.get(database)) for database in self._databases]
+            wrong = [one for one in pairs if (one[1] and normalized(one[1])) != (one[2] and normalized(one[2]))]
+            if not wrong:
+                return found
+        database, present, expected = wrong[0]
+        raise FleetError(
+            "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(present)),
+            _shown(expected),
+            "check the server's log, and whether another client changes its shard spaces",
+            reason="no-effect",
+        )
 
     def _of(self, *databases):
         # type: (str) -> str

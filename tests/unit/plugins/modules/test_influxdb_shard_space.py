@@ -7,6 +7,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import json
+import time
 
 import pytest
 
@@ -128,7 +129,21 @@ def test_replication_factor_may_equal_the_server_count(running):
     assert failure(running, name="other", regex="/a/", replication_factor=3).facts["reason"] == "replication-factor"
 
 
-def test_a_change_that_has_no_effect_is_reported(running):
+def test_a_follower_may_show_a_change_late(running, monkeypatch):
+    key, pauses = ("GET", "/cluster/shard_spaces"), []
+
+    def sleep(pause):
+        pauses.append(pause)
+        running.node.answers.pop(key, None)
+        if len(pauses) < 3:
+            running.node.answers[key] = (200, "[]")
+
+    monkeypatch.setattr(time, "sleep", sleep)
+    assert change(running, regex="/a/")["changed"] and len(pauses) == 3
+
+
+def test_a_change_that_has_no_effect_is_reported(running, monkeypatch):
+    monkeypatch.setattr(time, "sleep", lambda _pause: None)
     running.node.answers["POST", "/cluster/shard_spaces/test"] = (200, "")
     assert failure(running, regex="/a/").facts["reason"] == "no-effect"
     running.node.answers["DELETE", "/cluster/shard_spaces/test/short_term"] = (200, "")
