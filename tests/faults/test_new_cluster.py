@@ -148,7 +148,8 @@ def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
     move.is_moved(clients.database)
 
 
-def test_another_batch_removes_the_exemption_of_a_killed_run(move: Move) -> None:
+@pytest.mark.parametrize("playbook", ["", "recover"])
+def test_another_batch_or_recover_removes_the_exemption_of_a_killed_run(move: Move, playbook: str) -> None:
     move.old.put("accounts", "_design", "guard", body={"validate_doc_update": FORBIDS})
     move.set(NEW, "replicator", "startup_jitter", "600000")
     killed = move.start(cloudant_to_new_cluster_databases="accounts")
@@ -156,8 +157,8 @@ def test_another_batch_removes_the_exemption_of_a_killed_run(move: Move) -> None
     killed.kill()
     assert "dbfleet" in move.new.get("accounts", "_design", "guard")["validate_doc_update"]
     move.set(NEW, "replicator", "startup_jitter", "1")
-    run = move.run(cloudant_to_new_cluster_databases="empty")
-    assert run.code == 0 and "validation-exempted" in run.text
+    run = move.run(playbook=playbook, fleet_hosts="cloudant_db", cloudant_to_new_cluster_databases="empty")
+    assert run.code == 0 and (playbook or "validation-exempted" in run.text), run.text
     assert move.new.get("accounts", "_all_docs")["rows"] == []
     assert move.run(cloudant_to_new_cluster_databases="accounts", **FINISH).statuses() == {OLD: "done"}
     assert move.new.get("accounts", "_design", "guard")["validate_doc_update"] == FORBIDS
