@@ -11,7 +11,7 @@ minor_changes:
     ``influxdb_enterprise_compaction_guard`` turn that off.
   - influxdb_enterprise role - an expired license is a blocker (``license-expired``).
   - recover playbook - remove the validation exemption of an abandoned CouchDB migration.
-  - Test with ansible-core 2.22.
+  - Support ansible-core 2.22.
 security_fixes:
   - Packages - apply ``gpgcheck``, ``localpkg_gpgcheck`` and rpm's own signature rules. Only a package rebuilt on the node is exempt.
   - Root no longer follows a symbolic link of the service's user to another user's files. Preflight reports such a link (``link-unsafe``).

@@ -88,12 +88,10 @@ def without_secrets(result, params, secrets):
     is masked where it can appear as a secret: in the invocation, in messages, as the password of a URL, and in all text of a
     failure except names, paths and addresses.
     """
-    from ansible.module_utils.common.parameters import remove_values
-
     masker = _Masker(secrets)
     failed = bool(result.get("failed"))
     masked = {key: masker.mask(value, key, False, failed) for key, value in result.items()}
-    return dict(masked, invocation={"module_args": remove_values(params, secrets)})
+    return dict(masked, invocation={"module_args": masker.scrub(params)})
 
 
 class _Masker(object):
@@ -105,6 +103,20 @@ class _Masker(object):
 
         self._to_text = to_text
         self._secrets = sorted((to_text(secret) for secret in secrets if secret), key=len, reverse=True)
+
+    def scrub(self, value):
+        # type: (Any) -> Any
+        """Mask every occurrence in a module's arguments, as Ansible's remove_values() did until its deprecation in 2.22."""
+        if isinstance(value, dict):
+            return {name: self.scrub(item) for name, item in value.items()}
+        if isinstance(value, (list, tuple, set)):
+            return [self.scrub(item) for item in value]
+        text = masked = "" if value is None or isinstance(value, bool) else self._to_text(value)
+        if text in self._secrets:
+            return "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"
+        for secret in self._secrets:
+            masked = masked.replace(secret, MASK)
+        return value if masked == text else masked
 
     def mask(self, value, key, in_message, failed):
         # type: (Any, Any, bool, bool) -> Any

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 
 import pytest
@@ -136,5 +137,12 @@ def test_an_unsupported_backup_type(fleet: Callable[..., Fleet]) -> None:
 
 
 def test_a_newer_core(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", core="2.22")
-    upgraded(one, one.run())
+    """2.22 masks secrets itself. A password that is also a database's name must not change any result."""
+    one = fleet("--nodes", "1", "--auth", core="2.22", influxdb_admin_password="metrics")
+    one.sh(
+        "influx1", """influx -username admin -password lab-admin-pw -execute "SET PASSWORD FOR admin = 'metrics'" """
+    )
+    for playbook, version in (("influxdb", "1.4.3"), ("rollback", "1.3.9")):
+        run = one.run(playbook=playbook, fleet_hosts="influxdb")
+        assert (run.code, one.version("influx1"), run.nodes["influx1"]["data"]) == (0, version, "same"), run.text
+        assert "DEPRECATION" not in run.text and "REDACTED" not in json.dumps(run.report)

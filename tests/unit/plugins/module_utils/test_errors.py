@@ -52,9 +52,16 @@ def test_names_survive_a_failure_and_data_is_never_a_message(password):
 
 
 def test_a_failure_prints_no_password():
-    output = output_of(password="hunter2")
-    assert "hunter2" not in output
-    assert (json.loads(output)["msg"], json.loads(output)["failed"]) == ("Refused ********.", True)
+    result = json.loads(output_of(password="hunter2"))
+    result.pop("_ansible_new_secrets", None)  # ansible-core 2.22 tells the controller what to mask
+    assert "hunter2" not in json.dumps(result) and "deprecations" not in result
+    assert (result["msg"], result["failed"]) == ("Refused ********.", True)
+
+
+def test_the_invocation_has_no_secret_anywhere():
+    params = {"nodes": [{"url": "http://a:1234@db", "password": 1234}], "port": 80, "verify": True}
+    nodes = [{"url": "http://a:********@db", "password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}]
+    assert without_secrets({}, params, {"1234"})["invocation"]["module_args"] == dict(params, nodes=nodes)
 
 
 @pytest.mark.parametrize(

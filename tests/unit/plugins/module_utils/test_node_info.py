@@ -444,7 +444,7 @@ def test_describe_puts_it_together(tmp_path):
     root = str(tmp_path)
     put(root, "/proc/stat", "btime 1000\n")
     put(root, "/proc/347/cmdline", "/usr/bin/influxd\0")
-    put(root, "/proc/347/environ", "INFLUXDB_A=1\0X=2\0")
+    put(root, "/proc/347/environ", "INFLUXDB_A=1\0HTTPS_PROXY=2\0")
     os.symlink("/usr/bin/influxd", os.path.join(root, "proc/347/exe"))
     put(root, "/run/systemd/system/x")
     options = {"package": "influxdb", "program": "influxd", "service": "influxdb", "environment_prefix": "INFLUXDB_"}
@@ -453,7 +453,8 @@ def test_describe_puts_it_together(tmp_path):
     run = Runner(systemctl=Result(0, UNIT, ""), dpkg=Result(0, "amd64\n", ""))
     found = nodes.describe(options, run, 5.00049, root)
     node, [other] = found["node"], found["others"]
-    assert sorted(other) == ["environment", "package", "processes", "service"] and other["processes"] == []
+    assert node["has_proxy"]
+    assert sorted(other) == ["environment", "has_proxy", "package", "processes", "service"] and other["processes"] == []
     assert base64.b64decode(found["files"]["/proc/stat"]["content"]) == b"btime 1000\n"
     assert (node["machine"]["init"], node["machine"]["arch"], node["machine"]["time"]) == ("systemd", "amd64", 5.0)
     assert [(one["pid"], one["service"]) for one in node["processes"]] == [(347, True)]
