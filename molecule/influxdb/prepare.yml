@@ -77,7 +77,7 @@
         - "influx3  -        1.3.9  1.4.3  influxdb  1     upgrade"
         - "Verdict: go. 3 nodes to be upgraded to 1.4.3"
         - "--- before: /etc/influxdb/influxdb.conf"
-        - "+  # max-body-size = 25000000"
+        - "+[ifql]"
 
     - name: Verify that no plan or report could be mistaken for a real one
       ansible.builtin.stat:

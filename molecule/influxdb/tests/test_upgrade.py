@@ -43,16 +43,10 @@ def config(host: Host) -> list[str]:
     return host.file(CONFIG).content_string.splitlines()
 
 
-@pytest.mark.parametrize(
-    "line",
-    [
-        pytest.param("  max-row-limit = 25000", id="carried"),
-        pytest.param("  cache-snapshot-memory-size = 31457280", id="carried, though the sample is written differently"),
-        pytest.param("  # max-body-size = 25000000", id="of the new release"),
-    ],
-)
-def test_new_configuration_has_the_custom_settings(config: list[str], line: str) -> None:
-    assert line in config
+def test_the_configuration_only_gains_a_closed_port(host: Host, config: list[str]) -> None:
+    old = host.file(f"/var/lib/dbfleet/{BACKUP}/files{CONFIG}").content_string.splitlines()
+    assert "  max-row-limit = 25000" in old
+    assert (config[: len(old)], list(filter(None, config[len(old) :]))) == (old, ["[ifql]", "  enabled = false"])
 
 
 def static_part(held):
@@ -84,12 +78,6 @@ def test_no_lock_is_left(state: dict[str, str]) -> None:
 @pytest.mark.parametrize("file", ["data/meta.00", "fingerprint.json", "files/var/lib/influxdb/meta/meta.db"])
 def test_backups_are_kept(state: dict[str, str], file: str) -> None:
     assert int(state[f"{BACKUP}/{file}"].split()[-1]) > 0
-
-
-def test_backup_has_the_old_configuration(host: Host) -> None:
-    copy = host.file(f"/var/lib/dbfleet/{BACKUP}/files{CONFIG}").content_string
-    assert "  max-row-limit = 25000" in copy.splitlines()
-    assert "max-body-size" not in copy
 
 
 def test_second_run_changed_nothing(effects: list[str], effects_before: list[str]) -> None:
