@@ -23,6 +23,8 @@ from common import ToolError
 
 CORES = ["2.16", "2.22"]
 """The oldest and the newest. Upgrades are tested on the oldest and on 2.19, which is between them."""
+PYLINT = "2.21"
+"""The pylint of 2.22 needs a download from GitHub, which a package mirror cannot serve."""
 # The node Pythons that each ansible-core must check in addition to its own.
 NODE_PYTHONS = {"2.16": ["2.7", "3.6"]}
 GET_PIP = common.REPOSITORY / "tests" / "tools" / "get_pip.py"
@@ -100,8 +102,8 @@ def sanity() -> bool:
     cores = common.chosen("CORES", CORES[1:] if sys.argv[1:] == ["--extra"] else CORES[:1])
     jobs = {}
     if CORES[-1] in cores:
-        # pylint is single-threaded and as slow as all other tests together. The newest version covers the older ones.
-        jobs["pylint"] = partial(run_sanity, CORES[-1], "pylint", "--test", "pylint")
+        # pylint is single-threaded and as slow as all other tests together. One version covers the others.
+        jobs["pylint"] = partial(run_sanity, PYLINT, "pylint", "--test", "pylint")
     for core in cores:
         jobs[f"sanity on ansible-core {core}"] = partial(run_sanity, core, core, "--skip-test", "pylint")
     return common.attempt_in_parallel(jobs)
