@@ -18,8 +18,8 @@ import test_influxdb_to_enterprise as transfer
 import test_metastore as metastore
 import test_rpm as rpm
 from conftest import Fleet, packages
-from test_influxdb_to_enterprise import server  # noqa: F401 (a fixture)
 
+server = transfer.server
 Start = Callable[..., Any]
 BOTH = ("--mix", "debian12=1,rhel8=1")
 DATA = "influxdb|couchdb|haproxy|dpkg|rpm|systemd|sudo|logrotate|dbus"
@@ -119,7 +119,7 @@ def test_metastore_conversion(fleet: Start) -> None:
     assert metastore.holdings(pair) == before
 
 
-def test_transfer(server: transfer.Server) -> None:  # noqa: F811 (the fixture)
+def test_transfer(server: transfer.Server) -> None:
     transfer.finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 

@@ -40,7 +40,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

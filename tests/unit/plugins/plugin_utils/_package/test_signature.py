@@ -13,8 +13,9 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.signature import verify
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.test_fleet_package import REAL, home, run  # noqa: F401 (a fixture)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_package as task
 
+REAL, home = task.REAL, task.home
 pytestmark = pytest.mark.skipif(not shutil.which("gpg"), reason="needs gpg")
 
 
@@ -42,7 +43,7 @@ def test_a_signed_package_names_its_key(gpg, tmp_path, armor):
     package = shutil.copy(REAL, tmp_path / "x.deb")
     (tmp_path / "x.deb.asc").write_bytes(signed(gpg, "vendor"))
     (tmp_path / "key").write_bytes(gpg(*armor, "--export", "stranger", "vendor"))
-    found = run({"file": str(package), "signing_key": str(tmp_path / "key")})["signed_by"]
+    found = task.run({"file": str(package), "signing_key": str(tmp_path / "key")})["signed_by"]
     assert len(found) == 40 and found in gpg("--list-keys", "vendor").decode()
 
 
