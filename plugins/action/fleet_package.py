@@ -156,7 +156,7 @@ def _signer(spec: dict[str, Any], path: str, playbook_dir: str) -> str:
 
 def _read(name: str, playbook_dir: str) -> bytes:
     try:
-        return _limits.METADATA.read(find_file(os.path.expanduser(name), playbook_dir))
+        return _limits.METADATA.read(find_file(name, playbook_dir))
     except OSError as error:
         raise FleetError(f"{name} cannot be read: {error.strerror}", remedy="Check signature and signing_key") from None
 

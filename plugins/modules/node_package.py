@@ -153,7 +153,6 @@ tried:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import service_files, staging
 
 try:
@@ -180,7 +179,7 @@ def stage(options, check_mode):
     chosen = [sources[name] for name in options["sources"]]
     found = staging.obtain(chosen, wanted, options["dest"], packages, check_mode)
     if options.get("service") and not binary:
-        service_files.require_usable(found["path"], options["name"], options["service"], run_command)
+        service_files.require_usable(found["path"], packages, options["name"], options["service"])
     if not options["unpack"] or check_mode:
         return found
     staging.unpack(found["path"], options["unpack"], binary)

@@ -143,8 +143,7 @@ class Host(object):
 
     def rename(self, path, dest):
         # type: (str, str) -> None
-        with links.inside(path) as source, links.inside(dest) as target:
-            os.rename(source, target)
+        links.rename(path, dest)
 
     def remove(self, path):
         # type: (str) -> None
@@ -215,7 +214,7 @@ def check_program(path):
             reason="installer",
         )
     if execution.is_noexec(path) or execution.is_noexec(execution.TEMPORARY):
-        execution.require_room(path, UNPACKED)
+        execution.require_space(path, UNPACKED)
 
 
 def _still_running(command, limit):

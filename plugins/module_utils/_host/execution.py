@@ -15,7 +15,7 @@ import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, list_dir
 
 try:
     from typing import Iterator, List  # noqa: F401 (read by type comments)
@@ -60,7 +60,7 @@ def runnable(path):
 
 def _copy(path, copy):
     # type: (str, str) -> None
-    require_room(path)
+    require_space(path)
     links.make_dirs(os.path.dirname(copy), 0o755)
     files.replace_file(path, copy, -1, -1, stat.S_IMODE(os.stat(path).st_mode) & 0o755)
 
@@ -82,15 +82,14 @@ def self_extracting(argv):
     remove_abandoned()
 
 
-def require_room(path, copies=1):
+def require_space(path, copies=1):
     # type: (str, int) -> None
     """Raise FleetError unless COPIES can hold and run a file of this size several times."""
     place = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
-    system = os.statvfs(place)
     problems = (
         (is_noexec(place), "it is mounted noexec too"),
         (not os.access(place, os.W_OK), "it cannot be written"),
-        (system.f_bavail * system.f_frsize < copies * os.path.getsize(path), "it is full"),
+        (free_space(place)["free"] < copies * os.path.getsize(path), "it is full"),
     )
     for problem in [text for applies, text in problems if applies]:
         raise FleetError(

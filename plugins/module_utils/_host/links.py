@@ -111,6 +111,12 @@ def create(path, mode=0o600):
     return os.fdopen(descriptor, "wb")
 
 
+def rename(path, dest):
+    # type: (str, str) -> None
+    with inside(path) as source, inside(dest) as target:
+        os.rename(source, target)
+
+
 def make_dirs(path, mode):
     # type: (str, int) -> None
     """Create a directory and its missing parents with a mode, whatever the umask."""

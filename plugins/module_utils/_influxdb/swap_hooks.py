@@ -14,7 +14,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
+    COMPACTS_SINCE,
+    SERIES,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
@@ -71,7 +74,7 @@ class StorageHooks(Hooks):
         """An inmem index is rebuilt at each start, so a compaction cannot corrupt it."""
         if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
             return False
-        policies = [path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != "_series"]
+        policies = [path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != SERIES]
         return self._params["index_version"] == "tsi1" or any(matches(path, "*/index") for path in policies)
 
     def _was_guarded(self):

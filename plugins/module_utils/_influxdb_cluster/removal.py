@@ -26,7 +26,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
-UNASKED = (
+UNCHECKED = (
     "The cluster port of {0} cannot be queried from this host, so the remaining replicas were not checked for deleted files. "
     "To check them, delegate to a member of the cluster"
 )
@@ -43,7 +43,7 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
     _refuse_last(address, [shard for shard in leaving if holders(shard) == [address]])
     pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
     found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
-    deleted, unasked = _without_files(nodes, address, leaving)
+    deleted, unchecked = _without_files(nodes, address, leaving)
     # The comparison may have taken hours.
     for shard in nodes.with_sizes(leader.shards()):
         if shard["id"] in pairs:
@@ -51,7 +51,7 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
             _refuse_last(address, [] if remaining else [shard])
             is_gone = gone and address in lost(shard)
             _require_complete(found, _on_disk(remaining, deleted), accept, is_gone)
-    return [UNASKED.format(name_list(unasked))] if unasked else []
+    return [UNCHECKED.format(name_list(unchecked))] if unchecked else []
 
 
 def remove_replica(leader, number, address):

@@ -121,8 +121,7 @@ class MigratedShards(object):
         place = os.path.join(self._aside, os.path.basename(path))
         links.make_dirs(self._aside, 0o700)
         if path != place:
-            with links.inside(path) as source, links.inside(place) as target:
-                os.rename(source, target)
+            links.rename(path, place)
         self._touched = True
         remove_entry(place)
 

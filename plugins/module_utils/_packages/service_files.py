@@ -57,15 +57,11 @@ def predict(package, manager, run):
     }
 
 
-def require_usable(path, name, service, run):
-    # type: (str, str, str, Callable[..., Any]) -> None
-    """Raise FleetError if an edited file of the service uses a file that the package at path lacks."""
-    if path.endswith(".rpm"):
-        files = run(["rpm", "-qlp", "--nosignature", path]).out.splitlines()
-    else:
-        files = re.findall(r"(?m) \.(/.*?)(?: -> .*| link to .*)?$", run(["dpkg-deb", "-c", path]).out)
-    package = {"name": name, "service": service, "files": files, "keep_unit": False}
-    for one in predict(package, "rpm" if path.endswith(".rpm") else "dpkg", run)["dangling"] if files else ():
+def require_usable(path, packages, name, service):
+    # type: (str, Any, str, str) -> None
+    """Raise FleetError if an edited file of the service uses a file that the package at path lacks. packages: Debs or Rpms."""
+    package = {"name": name, "service": service, "files": packages.describe(path)["files"], "keep_unit": False}
+    for one in predict(package, "rpm" if path.endswith(".rpm") else "dpkg", packages.run)["dangling"]:
         raise FleetError(
             "{file} was edited and stays, but it uses {path}, which the rollback package does not have".format(**one),
             remedy="restore the packaged file and move your settings to a drop-in, or make it start the server directly",

@@ -115,7 +115,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
 
 def rebuild(name, dest, manager, records):
     # type: (str, str, str, Any) -> Dict[str, Any]
-    """Stage an installed package anew. manager: dpkg or rpm; records: its Conffiles."""
+    """Rebuild an installed package and stage it. manager: dpkg or rpm; records: its Conffiles."""
     packages = (Rpms if manager == "rpm" else Debs)(records.run, records.root)  # type: Any
     found = packages.installed(name)
     return take(Installed(packages), Wanted(name, found["version"], found["arch"], None, True), dest, packages)

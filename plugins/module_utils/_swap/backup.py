@@ -402,5 +402,4 @@ def _rename_once(path, aside):
     # type: (str, str) -> None
     """Rename a path unless that was done before; it then holds a possibly partial restore."""
     if os.path.lexists(path) and not os.path.lexists(aside):
-        with links.inside(path) as source, links.inside(aside) as target:
-            os.rename(source, target)
+        links.rename(path, aside)

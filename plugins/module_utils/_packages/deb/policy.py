@@ -24,10 +24,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 STATUS = "Package: {name}\nStatus: install ok installed\nVersion: {version}\nArchitecture: {arch}\nDescription: x\n"
 
 
-def pins(package, run, root=""):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], str) -> List[str]
+def pins(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[str]
     """Return how apt's preferences oppose a version. apt itself decides, on a status file in which that version is installed."""
-    if not glob.glob(root + "/etc/apt/preferences") + glob.glob(root + "/etc/apt/preferences.d/*"):
+    if not glob.glob("/etc/apt/preferences") + glob.glob("/etc/apt/preferences.d/*"):
         return []
     with tempfile.NamedTemporaryFile(prefix="dbfleet-") as status:
         status.write(to_bytes(STATUS.format(**package)))

@@ -32,14 +32,14 @@ OTHER_NAMES = {"shadow-utils": "shadow"}
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Return the part of node_install_info's result that is specific to rpm."""
-    present = run(["rpm", "-q", package["name"]])
+    present, policy = run(["rpm", "-q", package["name"]]), Policy(run)
     return {
         "status": ", ".join(present.out.split()) if present.rc == 0 else "",
         "unmet": unmet(package, run) + shared(package, run),
         "displaced": [],
         "diverted": [],
-        "pins": Policy(run).locks(package["name"], package["version"], package["arch"]),
-        "refused": Policy(run).refused(),
+        "pins": policy.locks(package["name"], package["version"], package["arch"]),
+        "refused": policy.refused(),
     }
 
 

@@ -185,7 +185,7 @@ def test_an_installer_is_a_binary(tmp_path, content, complaint):
 
 def test_an_installer_where_nothing_can_be_run_is_refused(tmp_path, monkeypatch):
     (tmp_path / "x").write_bytes(b"#!")
-    monkeypatch.setattr(os, "statvfs", lambda path: type("Found", (), {"f_flag": 9, "f_bavail": 9, "f_frsize": 9}))
+    monkeypatch.setattr(os, "statvfs", lambda path: type("Found", (), {"f_flag": 9, "f_bavail": 9, "f_frsize": 9, "f_blocks": 9}))
     with pytest.raises(FleetError, match="noexec"):
         check_program(str(tmp_path / "x"))
 
