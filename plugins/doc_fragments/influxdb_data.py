@@ -39,9 +39,17 @@ options:
     type: int
     default: 30
   interval:
-    description: Seconds between progress lines, which appear only between shards. V(0) disables them until the task ends.
+    description: Seconds of work between progress lines. V(0) disables them until the task ends.
     type: float
-    default: 20
+    default: 6
+  workers:
+    description: The most processes that read shards at a time, or V(0) for eight. Only idle cores get one.
+    type: int
+    default: 0
+  bandwidth:
+    description: The most MB per second that all processes together read from TSM files. V(0) is no limit.
+    type: float
+    default: 0
   reconnect_timeout:
     description: Seconds for which the controller retries after it has lost the connection to the node.
     type: int
@@ -57,6 +65,11 @@ options:
     description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
     type: path
     required: true
+  checkpoint:
+    description:
+      - A directory on the controller for the state of unfinished work, from which the same task continues after an interruption.
+      - The state is used for 24 hours, for files that have not changed, and while the server has not been restarted.
+    type: str
   cluster:
     description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
     type: bool

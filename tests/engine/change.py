@@ -7,10 +7,15 @@
 from __future__ import annotations
 
 import json
+import os
+import signal
+import time
+from contextlib import contextmanager
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
+from dbfleet_lab.shell import wait_until
 
 
 class Change:
@@ -49,9 +54,33 @@ class Change:
             if step:
                 step()
 
+    def await_capture(self):
+        latest = max(self.backup_dir.glob("snapshots/*"))
+        wait_until("the start is captured", (latest / "activity/opened.json").exists)
+
+    @contextmanager
+    def late_capture(self, damage=None):
+        """Restart, and let the capture notice the start only after the block."""
+        lock, stalled = self.backup_dir / "snapshots/1/activity/lock", []
+
+        def stall():
+            if damage:
+                damage()
+            wait_until("the capture waits", lambda: lock.exists() and lock.read_text())
+            time.sleep(0.3)
+            stalled.append(json.loads(lock.read_text())["pid"])
+            os.kill(stalled[0], signal.SIGSTOP)
+
+        try:
+            self.restart(stall)
+            yield
+        finally:
+            for pid in stalled:
+                os.kill(pid, signal.SIGCONT)
+
     def verify(self, **options):
         return Verification(self.params(**options)).run()["comparison"]
 
     def conclude(self, record=None):
-        """Save a verdict, which ends the recorder."""
+        """Save a verdict, as the playbook does."""
         (self.backup_dir / "proved.json").write_text(json.dumps(record or {}))

@@ -73,7 +73,7 @@ def test_a_rollback_verifies_what_was_written_since_the_upgrade(server, model, c
     change.restart()
     change.conclude(change.verify())
     lock = Lock(str(change.backup_dir / "snapshots/1/activity/lock"))
-    wait_until("the recorder has ended", lock.is_free)
+    wait_until("the capture has ended", lock.is_free)
     server.query("DROP SERIES WHERE host = 'host0'", "telemetry")
     server.query("CREATE DATABASE newer")
     server.write("newer", "m v=1")
@@ -102,6 +102,6 @@ def test_links_go_beside_the_data_if_the_state_directory_is_on_another_disk(serv
     change.conclude(record := change.verify())
     assert record["differences"] == []
     assert min(beside.glob("*/telemetry/autogen/*/*.tsm")).stat().st_nlink == 2
-    wait_until("the recorder has ended", Lock(str(change.backup_dir / "snapshots/1/activity/lock")).is_free)
+    wait_until("the capture has ended", Lock(str(change.backup_dir / "snapshots/1/activity/lock")).is_free)
     snapshot.remove(str(change.backup_dir / "snapshots/1"))
     assert not beside.exists()

@@ -10,8 +10,6 @@ import random
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import recorder
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
@@ -74,22 +72,23 @@ def test_clients_work_throughout_upgrade_and_rollback(server, model, change):
 
 
 ACTIVITY = {
-    "DELETE FROM m WHERE time >= 4": "deleted 201 values",
-    "DROP SERIES WHERE host = 'h0'": "deleted 6 values",
-    "DROP MEASUREMENT m": "deleted 1001 values",
+    "DELETE FROM m WHERE time >= 4": "1 shard matched by checksum",
+    "DROP SERIES WHERE host = 'h0'": 'not queried: 1 series, such as "m,host=h0"',
+    "DROP MEASUREMENT m": "not queried: 200 series",
     "DROP SHARD 1": "Shard db/autogen/1 is gone",
     "DROP DATABASE db": 'Database "db" is gone',
-    "SELECT v + 1 AS v INTO m FROM m GROUP BY *": "overwrote 1001",
+    "SELECT v + 1 AS v INTO m FROM m GROUP BY *": "1 shard matched by checksum",
     "GRANT WRITE ON db TO reader": 'Grant READ on "db" to user "reader" is gone',
 }
 
 
 @pytest.mark.parametrize("statement", ACTIVITY)
-def test_a_change_by_a_client_is_a_note_even_after_compaction(server, small, change, statement):
+def test_a_change_by_a_client_is_no_loss_even_after_compaction(server, small, change, statement):
     server.query("CREATE USER reader WITH PASSWORD 'secret'")
     server.query("GRANT READ ON db TO reader")
     change.check()
     change.restart()
+    change.await_capture()
     server.query(statement, "db")
     compact(server)
     record = change.verify()
@@ -97,14 +96,26 @@ def test_a_change_by_a_client_is_a_note_even_after_compaction(server, small, cha
     assert ACTIVITY[statement] in "\n".join(record["notes"])
 
 
-def test_overwrites_beyond_the_recorder_budget_are_no_loss(server, small, change, monkeypatch):
-    monkeypatch.setattr(recorder, "WRITE_BUDGET", 0)
+def test_what_clients_change_before_the_capture_is_no_loss(server, small, change):
+    server.write("db", "logged v=1 1")
     change.check()
-    change.restart()
-    server.write("db", "m,host=h1 v=9 1")
-    compact(server)
+    with change.late_capture():
+        server.write("db", "m,host=h1 v=9 1")
+        server.query("DROP MEASUREMENT logged", "db")
     assert_same(change.verify())
-    assert not list(change.backup_dir.glob("snapshots/1/activity/*/log.wal"))
+
+
+def test_a_flush_before_the_capture_is_compared_by_value(server, small, change):
+    change.check()
+    with change.late_capture():
+        server.write("db", "m,host=h1 v=9 1")
+        server.flush()
+    record = change.verify()
+    assert_same(record)
+    assert record["notes"] == [
+        "0 shards matched by checksum, 1 compared value by value",
+        "While the server started, clients deleted 0 values and overwrote 1",
+    ]
 
 
 def test_a_point_in_two_overlapping_shards_is_served(server, change):
@@ -197,17 +208,6 @@ def test_lower_levels_say_that_values_were_not_compared(small, change, level):
     assert_same(record)
     assert "values were not compared" in record["sentence"]
     assert "values" not in record["before"]
-
-
-def test_a_resumed_verification_gives_the_same_result(model, change):
-    change.check()
-    change.restart()
-    result, done = {"resume": None}, []
-    while "resume" in result:
-        result = Verification(change.params(interval=1e-9, resume=result["resume"])).run()
-        done.append(result["progress"]["shards_done"])
-    assert done == list(range(1, result["progress"]["shards_total"] + 1))
-    assert result["comparison"]["before"] == change.verify()["before"]
 
 
 @pytest.mark.parametrize("flushed", [False, True])

@@ -6,12 +6,9 @@
 
 from __future__ import annotations
 
-import json
 import os
 import random
 import shutil
-import signal
-import threading
 import time
 
 import pytest
@@ -166,24 +163,12 @@ def test_damage_during_the_restart_is_named(server, model, change, kind, index):
     assert objection(record, ["verification-partial"])
 
 
-def test_damage_is_named_although_the_recorder_notices_the_start_late(server, model, change):
+def test_damage_is_named_although_the_start_is_captured_late(server, model, change):
     victim, expected = Victim(server, model, "value"), []
-
-    def signal_recorder(number):
-        os.kill(json.loads((change.backup_dir / "snapshots/1/activity/lock").read_text())["pid"], number)
-
-    def damage_and_stall():
-        expected.append(victim.value())
-        time.sleep(0.3)
-        signal_recorder(signal.SIGSTOP)
-
     change.check()
-    change.restart(damage_and_stall)
-    resume = threading.Timer(1.5, signal_recorder, [signal.SIGCONT])
-    resume.start()
-    record = change.verify()
-    resume.join()
-    assert expected[0] in "\n".join(record["differences"])
+    with change.late_capture(lambda: expected.append(victim.value())):
+        time.sleep(0.5)
+    assert expected[0] in "\n".join(change.verify()["differences"])
 
 
 @pytest.mark.parametrize("index", ["tsi1"])
@@ -219,12 +204,9 @@ def test_lost_corrections_differ_although_clients_write_to_the_shard(server, cha
 def test_lost_corrections_differ_after_they_were_compacted_with_new_writes(server, change, corrections):
     change.check()
     change.restart(corrections.unlink)
+    change.await_capture()
     for moment in range(8):
         server.write("db", f"m v=3 {moment}")
-        recorded = change.backup_dir / "snapshots/1/activity/1/log.wal"
-        wait_until(
-            "the write is recorded", lambda log=recorded, count=moment + 1: log.read_bytes().count(b"m#!~#v") == count
-        )
         server.flush()
     wait_until("the files are compacted", lambda: list(corrections.parent.glob("*-000000002.tsm")))
     assert "992 values are changed" in change.verify()["differences"][0]
@@ -239,6 +221,24 @@ def test_a_loss_stays_after_the_rollback_until_the_file_is_back(change, correcti
     corrections.write_bytes(content)
     change.server.restart()
     assert change.verify()["differences"] == []
+
+
+def test_a_file_that_is_deleted_after_the_start_differs_even_after_the_rollback(change, corrections):
+    change.check()
+    change.restart()
+    change.await_capture()
+    corrections.unlink()
+    assert "1000 values are changed" in change.verify()["differences"][0]
+    change.restart(rollback=True)
+    assert "1000 values are changed" in change.verify()["differences"][0]
+
+
+def test_a_loss_is_found_without_a_capture(change, corrections):
+    change.check()
+    change.restart(corrections.unlink)
+    change.await_capture()
+    (change.backup_dir / "snapshots/1/activity/opened.json").unlink()
+    assert "1000 values are changed" in change.verify()["differences"][0]
 
 
 def test_deleted_values_that_come_back_differ(server, change, corrections):

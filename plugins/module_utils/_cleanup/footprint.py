@@ -32,7 +32,7 @@ FILES = (
     "/tmp/dbfleet-rehearsal-*",
     execution.COPIES,
 )
-LOCKS = (("swap", "swap.lock"), ("trial", "trial/lock"), ("transfer", "transfer/lock"), ("recorder", "backup/*/snapshots/*/activity/lock"))
+LOCKS = (("swap", "swap.lock"), ("trial", "trial/lock"), ("transfer", "transfer/lock"), ("snapshot", "backup/*/snapshots/*/activity/lock"))
 
 
 def find(state_dir, run, root=""):
@@ -51,7 +51,7 @@ def find(state_dir, run, root=""):
 
 def _process(name, lock):
     # type: (str, str) -> str
-    return "{0} (pid {1})".format(name, read_json(lock).get("pid")) if name == "recorder" else name
+    return "{0} (pid {1})".format(name, read_json(lock).get("pid")) if name == "snapshot" else name
 
 
 def _rebuilt_packages(run):

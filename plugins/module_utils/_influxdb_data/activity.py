@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads what clients did to a shard since a snapshot: from the recorder's copies, and from the files that the server has now."""
+"""Reads the capture of a start, and what clients had done to a shard by then.
+
+Earlier versions of the collection left a recording instead: the WAL entries and tombstones in activity/ID, with "gaps" if some are missing.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,16 +28,17 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PAUSE = 0.05
-PATIENCE = 10
-"""Seconds to wait for a recorder that has not yet noticed the server's start."""
+PATIENCE = 60
+"""Seconds to wait for a capture that is in progress."""
 
 
 class Period(object):
-    """The time from one snapshot to the next, or until now."""
+    """The time from one snapshot to the next, or until now. dirs: the directories of the capture."""
 
     def __init__(self, snapshot):
         # type: (Any) -> None
         self.snapshot = snapshot
+        self.dirs = {part: os.path.join(snapshot.activity, part) for part in ("data", "wal")}
         self._opened = self._read_opening()
         self.start = self._opened.get("time", snapshot.manifest["taken"])
 
@@ -43,19 +47,25 @@ class Period(object):
         """Return when clients could first connect. Without that, changes during the start would count as theirs."""
         path = os.path.join(self.snapshot.activity, "opened.json")
         for _attempt in range(int(PATIENCE / PAUSE)):
-            if os.path.exists(path) or not self._is_recording():
+            if os.path.exists(path) or not self._is_watched():
                 break
             sleep(PAUSE)
         return read_json(path)
 
-    def _is_recording(self):
+    def _is_watched(self):
         # type: () -> bool
         lock = Lock(os.path.join(self.snapshot.activity, "lock"))
         return os.path.exists(lock.path) and not lock.is_free()
 
+    def kept(self, shard):
+        # type: (str) -> Optional[List[str]]
+        """Return the TSM files of the snapshot that a shard still had at the start; None without a capture."""
+        return self._opened.get("shards", {}).get(path_text(shard))
+
     def is_recorded(self):
         # type: () -> bool
-        return self._is_recording() or os.path.exists(os.path.join(self.snapshot.activity, "complete"))
+        """Return whether everything that clients did is known: there were none, or there is a recording."""
+        return os.path.exists(os.path.join(self.snapshot.activity, "complete")) or ("shards" not in self._opened and self._is_watched())
 
     def directory(self, shard):
         # type: (str) -> str
@@ -64,8 +74,8 @@ class Period(object):
     def wal_offset(self, shard, name):
         # type: (str, str) -> int
         """Return the bytes of a segment that no client of this period wrote."""
-        if self._opened:
-            return self._opened["wal"].get(path_text(shard), {}).get(name, 0)
+        if path_text(shard) in self._opened.get("wal", ()):
+            return self._opened["wal"][path_text(shard)].get(name, 0)
         return self.snapshot.files(shard).get(name, {}).get("size", 0)
 
 
@@ -92,13 +102,13 @@ class Changes(object):
 
 
 class Activity(object):
-    """The changes to one shard. Nothing is read until a difference needs an explanation."""
+    """The changes to one shard up to a later view of it. Nothing is read until a difference needs an explanation."""
 
-    def __init__(self, periods, shard, live):
+    def __init__(self, periods, shard, later):
         # type: (Sequence[Period], str, Any) -> None
         self._periods = periods
         self._shard = shard
-        self._live = live
+        self._later = later
         self._log = Sorter()
         self._cursor = None  # type: Optional[Cursor]
         self.has_gaps = any(not one.is_recorded() or os.path.exists(os.path.join(one.directory(shard), "gaps")) for one in periods)
@@ -117,9 +127,8 @@ class Activity(object):
 
     def _load(self):
         # type: () -> None
-        """The live files come first: what disappears from there is with the recorder by then."""
         latest = self._periods[-1]
-        self._add(latest, self._live.data_dir, self._live.wal_dir)
+        self._add(latest, self._later.data_dir, self._later.wal_dir)
         for period, following in zip(self._periods, self._periods[1:]):
             if not period.is_recorded():
                 self._add(period, *[os.path.join(following.snapshot.dirs[part], self._shard) for part in ("data", "wal")])

@@ -8,25 +8,26 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
+import functools
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
-    integrity,
-    job,
-    memory,
-    placement,
-    serving,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import ScreeningProbes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, memory, placement
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes, ScreeningProbes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
 
 try:
     from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+SIZES = ("inmem_index_bytes", "tsi1_index_bytes", "wal_values")
 
 
 class Check(job.Job):
@@ -37,104 +38,123 @@ class Check(job.Job):
         super(Check, self).__init__(params)
         self._served = set()  # type: Set[Any]
 
-    def begin(self):
+    def shards(self):
         # type: () -> List[str]
         listed = self.listed_shards()
-        paths = [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
-        self.state.update(unserved=[], conflicts={}, damage=self.metadata_disagreements())
-        removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
-        in_memory = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
-        damaged = {path for path, _sentence in in_memory}
-        damaged.update(path for path in paths if any(os.sep + path + os.sep in sentence for sentence in removed))
-        self.state["baseline"] = {
-            "level": self.params["level"],
-            "expiry": {path: listed[path] for path in paths},
-            "removed": removed,
-            "files": {},
-            "damaged": sorted(damaged),
-            "unserved": {},
-            "unserved_names": {},
-        }
-        self.state["damage"] += removed + sorted({sentence for _path, sentence in in_memory})
-        # A start opens the series file of every directory, also those of _internal and of dropped databases.
-        for database in [os.path.join(self.dirs["data"], name) for name in list_dir(self.dirs["data"])]:
-            self.state["damage"] += self._damage(integrity.check_series_file, database) if os.path.isdir(database) else []
-        return paths
+        return [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
 
-    def _damage(self, check, path):
-        # type: (Callable[[str], None], str) -> List[str]
+    def _damage(self, check):
+        # type: (Callable[[], None]) -> List[str]
         def look():
             # type: () -> List[str]
             try:
-                check(path)
+                check()
             except Damaged as error:
                 return [error.sentence]
             return []
 
         return job.persistent(look, self.pause)
 
-    def shard(self, path):
-        # type: (str) -> None
-        damage = self._damage(self._check_shard, path)
-        self.state["damage"] += damage
-        if damage and path not in self.state["baseline"]["damaged"]:
-            self.state["baseline"]["damaged"].append(path)
+    def shard(self, task):
+        # type: (Any) -> Dict[str, Any]
+        result = {}  # type: Dict[str, Any]
+        result["damage"] = self._damage(lambda: self._check_shard(task, result))
+        return result
 
-    def _check_shard(self, path):
-        # type: (str) -> None
-        with shards.Shard(self.dirs, os_path(path)) as live:
-            self.state["baseline"]["files"][path] = {source.name: integrity.examine(source, self.whole) for source in live.files}
-            integrity.check_index(live.data_dir)
+    def _check_shard(self, task, result):
+        # type: (Any, Dict[str, Any]) -> None
+        """The TSM files come first, because a task that pauses reads the WAL again."""
+        directory = os.path.join(self.dirs["data"], os_path(task.path))
+        for name in shards.names(directory, tsm_file.SUFFIX):
+            with shards.unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
+                task.examine(source, self.whole)
+        with Outline(self.dirs, os_path(task.path)) as live:
+            result["files"] = {source.name: task.examine(source, self.whole) for source in live.files}
+            result["size"] = _size(live)
+            integrity.check_index(directory)
             if live.incomplete:
                 raise live.incomplete[0]
-            self._check_types(path, live)
-            for name in shards.names(live.data_dir, ".tsm.bad"):
-                self.state["unserved"].append("The server set {0} aside as corrupt".format(path_text(os.path.join(live.data_dir, name))))
-            unserved = self.unserved(path, live) if self._may_be_unserved(path, live) else {}
-        if unserved:
-            self.state["baseline"]["unserved"][path] = {name: len(failures) for name, failures in unserved.items()}
-            self.state["baseline"]["unserved_names"][path] = serving.pack_names(unserved)
-            self.state["unserved"].append("Shard {0}, {1}".format(path, serving.describe(unserved[min(unserved)][0])))
+            found = self._search(task, live)
+            result["conflict"] = self._conflict(task.path, live)
+        bad = shards.names(directory, ".tsm.bad")
+        result["unserved"] = ["The server set {0} aside as corrupt".format(path_text(os.path.join(directory, name))) for name in bad]
+        if found.get("counts"):
+            result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
+            result.update(counts=found["counts"], names=found["names"])
+        result["skipped"] = found.get("skipped")
 
-    def _check_types(self, path, live):
-        # type: (str, shards.Shard) -> None
+    def _search(self, task, live):
+        # type: (Any, Outline) -> Dict[str, Any]
+        """Each way passes all columns, which finds the fields in two types."""
+        if self.params["level"] == "metadata":
+            return {"columns": sum(1 for _column in live.columns())}
+        if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may answer from a replica
+            probes = ScreeningProbes(live, self._served)
+            found = Search(self, task, "screening").run(probes)
+            if not found["counts"] and not found["skipped"]:
+                self._served |= probes.names
+                return found
+        return Search(self, task).run(Probes(live))
+
+    def _conflict(self, path, live):
+        # type: (str, Outline) -> str
         """Every start rebuilds the field index of an inmem shard. A shard that is closed already has nothing to lose."""
 
         def look():
             # type: () -> List[str]
             with shards.Shard(self.dirs, os_path(path)) as fresh:
-                return integrity.type_conflicts(fresh)
+                return integrity.type_conflicts(fresh, live.mixed)
 
-        conflicts = job.persistent(look, self.pause) if integrity.type_conflicts(live) else []
+        conflicts = job.persistent(look, self.pause) if live.mixed else []
         if not conflicts or path not in (memory.open_shards(self.api) or ()):
-            return
+            return ""
         present = set(list_dir(live.data_dir))
         if "index" not in present or not present & {field_index.INDEX, field_index.LOG}:
             raise Damaged(live.data_dir, "a restart does not open it, because " + conflicts[0])
-        self.state["conflicts"][path] = conflicts[0]
-
-    def _may_be_unserved(self, path, live):
-        # type: (str, shards.Shard) -> bool
-        if self.params["level"] == "metadata":
-            return False
-        if self.params.get("query_all") or self.params["cluster"]:  # a data node may answer from another replica
-            return True
-        probes = ScreeningProbes(live, self._served)
-        queries = self.queries(path).run(probes)
-        if queries.failures or queries.limited:
-            return True
-        self._served |= probes.names
-        return False
+        return str(conflicts[0])
 
     def policy(self, path):
-        # type: (str) -> None
-        wrong = self.wrong_tags(path) if self.params["level"] != "metadata" else {}
-        if wrong:
-            self.state["baseline"]["unserved"][path] = dict.fromkeys(wrong, 1)
-            self.state["unserved"].append("In {0}, {1}".format(path, wrong[min(wrong)]))
+        # type: (str) -> Dict[str, Any]
+        found = self.wrong_tags(path) if self.params["level"] != "metadata" else {}
+        if found.get("tags"):
+            found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(path, found["tags"][min(found["tags"])])])
+        return found
 
     def end(self):
         # type: () -> Dict[str, Any]
-        result = {name: self.state[name] for name in ("damage", "unserved", "conflicts", "baseline")}
-        result["not_compared"] = self.state["skipped"]
-        return dict(result, snapshot=placement.plan(self.dirs, self.backup_dir))
+        listed = self.listed_shards()
+        paths = [path for path, size, _files in self.state["tasks"] if size is not None and path in listed]
+        removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
+        in_memory = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
+        damaged = {path for path, _sentence in in_memory}.union(self.results("damage"))
+        damaged.update(path for path in paths if any(os.sep + path + os.sep in sentence for sentence in removed))
+        damage = self.metadata_disagreements() + removed + sorted({sentence for _path, sentence in in_memory})
+        # A start opens the series file of every directory, also those of _internal and of dropped databases.
+        for database in [os.path.join(self.dirs["data"], name) for name in list_dir(self.dirs["data"])]:
+            damage += self._damage(functools.partial(integrity.check_series_file, database)) if os.path.isdir(database) else []
+        sizes = self.results("size").values()
+        return {
+            "damage": damage + self.sentences("damage"),
+            "unserved": self.sentences("unserved"),
+            "conflicts": self.results("conflict"),
+            "not_compared": self.sentences("skipped"),
+            "snapshot": placement.plan(self.dirs, self.backup_dir),
+            "size": dict({name: sum(size[name] for size in sizes) for name in SIZES}, seconds=round(self.state["seconds"], 1)),
+            "baseline": {
+                "level": self.params["level"],
+                "expiry": {path: listed[path] for path in paths},
+                "removed": removed,
+                "files": {path: result["files"] for path, result in self.state["results"].items() if "files" in result},
+                "damaged": sorted(damaged),
+                "unserved": self.results("counts"),
+                "unserved_names": self.results("names"),
+            },
+        }
+
+
+def _size(shard):
+    # type: (Outline) -> Dict[str, int]
+    """Return what the time of a start depends on."""
+    index = sum(source.index_bytes() for source in shard.files)
+    is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
+    return dict(zip(SIZES, (0 if is_tsi1 else index, index if is_tsi1 else 0, shard.logged)))

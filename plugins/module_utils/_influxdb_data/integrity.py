@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -38,13 +38,14 @@ def is_internal(shard):
     return shard.startswith(INTERNAL + os.sep)
 
 
-def examine(source, whole):
-    # type: (tsm_file.TsmFile, bool) -> Dict[str, Any]
+def examine(source, whole, state=None, step=tsm_file.unobserved):
+    # type: (tsm_file.TsmFile, bool, Optional[Dict[str, Any]], Callable[[int], None]) -> Dict[str, Any]
     """Check a TSM file and return its manifest entry. Unless whole, the blocks are not read. Raises Damaged."""
     if not source.status.st_mode & stat.S_IRUSR:
         raise Damaged(source.path, "its owner may not read it")
-    digest, values = source.digest(whole), source.check() if whole else None
-    return {"size": source.status.st_size, "mtime": source.status.st_mtime, "digest": digest, "values": values}
+    state = {} if state is None else state
+    values = source.check(state, step) if whole else None
+    return {"size": source.status.st_size, "mtime": source.status.st_mtime, "digest": source.digest(whole, state, step), "values": values}
 
 
 def examine_path(path, whole):
@@ -78,15 +79,10 @@ def check_index(shard_dir):
                 _check_marks(os.path.join(partition, name), b"TSI1", b"\0\1")
 
 
-def type_conflicts(shard):
-    # type: (Any) -> List[str]
-    """Describe the fields that a shard stores in two types. A server that has to rebuild the field index does not open such a shard."""
-    first = {}  # type: Dict[Tuple[bytes, bytes], int]
-    mixed = {}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
-    for key, kind in shard.types():
-        name = _field_of(key)
-        if first.setdefault(name, kind) != kind:
-            mixed[name] = {}
+def type_conflicts(shard, suspects):
+    # type: (Any, Set[Tuple[bytes, bytes]]) -> List[str]
+    """Describe those of some fields that a shard stores in two types. A server that has to rebuild the field index does not open it."""
+    mixed = {name: {} for name in suspects}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
     for key, parts in shard.columns() if mixed else ():
         for part in parts if _field_of(key) in mixed else ():
             if column.first_point([part]):  # a dropped field may be written again with another type
@@ -102,7 +98,7 @@ def type_conflicts(shard):
 def _field_of(key):
     # type: (bytes) -> Tuple[bytes, bytes]
     series, _separator, field = key.partition(keys.SEPARATOR)
-    return keys.COMMA.split(series, maxsplit=1)[0] if b"\\" in series else series.partition(b",")[0], field
+    return keys.measurement_of(series), field
 
 
 def check_series_file(database_dir):
@@ -127,6 +123,16 @@ def _check_marks(path, header, trailer):
 
 def removed_while_open(dirs):
     # type: (Dict[str, str]) -> List[str]
+    return ["{0} was deleted while the server has it open, and a restart loses it".format(path_text(path)) for path in _removed(dirs)]
+
+
+def shards_with_removed_files(dirs):
+    # type: (Dict[str, str]) -> List[str]
+    return sorted({path_text(os.path.join(*path.split(os.sep)[-4:-1])) for path in _removed(dirs) if not path.endswith(".tsi")})
+
+
+def _removed(dirs):
+    # type: (Dict[str, str]) -> List[str]
     """Return the data files that a server still has open although they are gone from disk. It closes a file before it removes it."""
     roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
     found = []  # type: List[str]
@@ -136,8 +142,4 @@ def removed_while_open(dirs):
         except EnvironmentError:  # the process ended, or it belongs to someone else
             continue
         found += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]
-    return [
-        "{0} was deleted while the server has it open, and a restart loses it".format(path_text(path))
-        for path in sorted(found)
-        if not os.path.exists(path)
-    ]
+    return [path for path in sorted(found) if not os.path.exists(path)]

@@ -9,34 +9,26 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import base64
-import collections
 import json
 import os
-import struct
 import time
 import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
-    api,
-    catalog,
-    serving,
-    snapshot,
-    tag_index,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names, unless_removed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import api, catalog, snapshot, tag_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Paused, Task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import storage_files
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -44,15 +36,21 @@ ARGUMENTS = {
     "backup_dir": {"type": "path", "required": True},
     "level": {"type": "str", "choices": ["metadata", "series", "points"], "default": "points"},
     "cluster": {"type": "bool", "default": False},
-    "interval": {"type": "float", "default": 20},
+    "interval": {"type": "float", "default": 6},
     "reconnect_timeout": {"type": "int", "default": 300},
     "resume": {"type": "str", "no_log": True},  # too large for the system log
+    "checkpoint": {"type": "str"},
 }  # type: Dict[str, Dict[str, Any]]
-ARGUMENTS.update(DIRECTORY_OPTIONS, **api.ARGUMENTS)
+ARGUMENTS.update(DIRECTORY_OPTIONS, **dict(api.ARGUMENTS, **workers.ARGUMENTS))
 
 ROUNDS = 3
 PAUSE = 0.5
-"""Seconds between rounds: enough for the server to finish a write or a compaction's renames, and for the recorder to catch up."""
+"""Seconds between rounds: enough for the server to finish a write or a compaction's renames."""
+EARLIER_RUN = "checkpoint:"
+"""Begins the option resume if an interrupted run left that state."""
+CHECKPOINT_LIFETIME = 24 * 3600
+PARALLEL_BYTES = 4 << 20
+"""Less is not worth a second process."""
 
 
 def lower_io_priority():
@@ -84,84 +82,154 @@ def _unpack(text):
 
 
 class Job(object):
-    """Subclasses implement begin, shard, policy and end. state holds everything that a later call needs to resume."""
+    """Subclasses implement shards, shard, policy and end. state holds everything that a later call needs to resume.
+
+    shard() and policy() may run in another process, so they only return their results. These are in state["results"], by path.
+    """
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
+        workers.validate(params)
         self.params = params
         self.dirs = snapshot.directories(params)
         self.backup_dir = os_path(params["backup_dir"])
         self.whole = params["level"] == "points"
         self.api = api.Api(params)
-        self.state = _unpack(params["resume"]) if params["resume"] else {}  # type: Dict[str, Any]
+        self.state = {}  # type: Dict[str, Any]
         self.pause = PAUSE
 
-    def begin(self):
+    def shards(self):
         # type: () -> List[str]
-        """Set up the state, and return the paths of the shards to process."""
+        """Return the paths of the shards to process."""
         raise NotImplementedError
 
-    def shard(self, path):
-        # type: (str) -> None
+    def shard(self, task):
+        # type: (Task) -> Dict[str, Any]
         raise NotImplementedError
 
     def policy(self, path):
-        # type: (str) -> None
+        # type: (str) -> Dict[str, Any]
         """Process a retention policy, DATABASE/POLICY, that has tsi1 shards."""
-        raise NotImplementedError
+        return self.wrong_tags(path)
 
     def end(self):
         # type: () -> Dict[str, Any]
         raise NotImplementedError
 
+    def subject(self):
+        # type: () -> List[Any]
+        """Return what must be the same for an interrupted run's results to hold."""
+        try:
+            started = [row.get("started") for row in self.api.query(u"SHOW DIAGNOSTICS FOR 'system'")]
+        except api.QueryFailed:
+            started = []
+        options = [self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")]
+        return native([started or time.time()] + options)
+
     def run(self):
         # type: () -> Dict[str, Any]
         """Work for about params["interval"] seconds, or to the end if that is 0."""
-        deadline = time.time() + (self.params["interval"] or float("inf"))
+        begun = time.time()
         try:
-            if not self.state:
-                self._plan()
-            while self.state["todo"]:
-                self._step(*self.state["todo"].pop())
-                if self.state["todo"] and time.time() > deadline:
-                    return {"changed": False, "progress": self.state["progress"], "resume": _pack(self.state)}
-            return dict(self.end(), changed=False, progress=self.state["progress"])
+            self._load()
+            self._work(begun + (self.params["interval"] or float("inf")))
+            self.state["seconds"] += time.time() - begun
+            if len(self.state["results"]) < len(self.state["tasks"]):
+                self.state["subject"] = self.state.get("subject") or self.subject()
+                return {"changed": False, "progress": self._progress(), "resume": _pack(self.state)}
+            return dict(self.end(), changed=False, progress=self._progress())
         except EnvironmentError as error:
-            raise FleetError("The data cannot be read: {0}".format(error), remedy="run as root, and check the disk")
+            raise _unreadable(error)
+
+    def _load(self):
+        # type: () -> None
+        resume = self.params["resume"] or ""
+        if resume.startswith(EARLIER_RUN) and not self.state:
+            self._plan()
+            self._adopt(resume[len(EARLIER_RUN) :])
+        elif not self.state:
+            self.state = _unpack(resume) if resume else self._plan()
 
     def _plan(self):
-        # type: () -> None
-        """The newest shards come first, while clients have changed them least."""
-        self.state.update(skipped=[], unqueryable=0)
-        shards = sorted(self.begin(), key=lambda path: int(os.path.basename(path)))
-        indexed = {os.path.dirname(path) for path in shards if self.has_series_ids(os_path(path))}
-        sizes = [self._size(os_path(path)) for path in shards]
-        self.state["todo"] = [[path, None] for path in sorted(indexed)] + [list(pair) for pair in zip(shards, sizes)]
-        self.state["progress"] = {"shards_total": len(shards), "shards_done": 0, "bytes_total": sum(sizes), "bytes_done": 0}
+        # type: () -> Dict[str, Any]
+        """A task is a path, its bytes and a checksum of its files' status. The largest come first, so that workers end together."""
+        files = {path: [info for _path, info in storage_files(self.dirs, os_path(path))] for path in self.shards()}
+        tasks = [
+            [path, sum(one.st_size for one in found), zlib.crc32(to_bytes(repr([(one.st_ino, one.st_ctime) for one in found])))]
+            for path, found in files.items()
+        ]  # type: List[List[Any]]
+        tasks.sort(key=lambda task: (-task[1], task[0]))
+        tasks += [[path, None, 0] for path in sorted({os.path.dirname(path) for path in files if self.has_series_ids(os_path(path))})]
+        self.state = {"tasks": tasks, "memos": {}, "results": {}, "since": time.time(), "seconds": 0, "bytes_before": 0}
+        return self.state
+
+    def _adopt(self, packed):
+        # type: (str) -> None
+        """Keep an interrupted run's work on the shards that are unchanged since, and on the unchanged files of the others."""
+        try:
+            earlier = _unpack(packed)
+            if earlier["subject"] != self.subject() or not 0 <= time.time() - earlier["since"] < CHECKPOINT_LIFETIME:
+                return
+            unchanged = {tuple(task) for task in earlier["tasks"]}
+            for task in [one for one in self.state["tasks"] if one[0] in earlier["memos"]]:
+                path, memo = task[0], earlier["memos"][task[0]]
+                self.state["memos"][path] = memo if tuple(task) in unchanged else _only(memo, "files", "bytes")
+                if tuple(task) in unchanged and path in earlier["results"]:
+                    self.state["results"][path] = earlier["results"][path]
+        except (ValueError, TypeError, KeyError, zlib.error):  # damaged, or from another version of the collection
+            return
+        self.state.update(since=earlier["since"], seconds=earlier["seconds"], bytes_before=self._progress()["bytes_done"])
+
+    def _work(self, deadline):
+        # type: (float) -> None
+        todo = [task for task in self.state["tasks"] if task[0] not in self.state["results"]]
+        is_large = len(todo) > 1 and sum(task[1] or 0 for task in todo) > PARALLEL_BYTES
+        count = min(len(todo), self.params["workers"] or workers.MOST, workers.idle_cores()) if is_large else 1
+        throttle = workers.Throttle(self.params["bandwidth"] / count)
+
+        def work(item):
+            # type: (List[Any]) -> Tuple[str, Dict[str, Any], Any]
+            task = Task(item[0], self.state["memos"].get(item[0], {}), deadline, throttle)
+            try:
+                return task.path, task.memo, self.policy(task.path) if item[1] is None else self.shard(task)
+            except Paused:
+                return task.path, task.memo, None
+            except EnvironmentError as error:
+                raise _unreadable(error)
+
+        due = (task for number, task in enumerate(todo) if not number or time.time() < deadline)
+        for path, memo, result in workers.results(work, due, count):
+            self.state["memos"][path] = memo if result is None else _only(memo, "files", "bytes", "series")
+            if result is not None:
+                self.state["results"][path] = result
+
+    def _progress(self):
+        # type: () -> Dict[str, int]
+        sizes, memos = {path: size for path, size, _files in self.state["tasks"] if size is not None}, self.state["memos"]
+        done = set(sizes).intersection(self.state["results"])
+        return {
+            "shards_total": len(sizes),
+            "shards_done": len(done),
+            "bytes_total": sum(sizes.values()),
+            "bytes_done": sum(size if path in done else min(size, memos.get(path, {}).get("bytes", 0)) for path, size in sizes.items()),
+            "bytes_before": self.state["bytes_before"],
+            "series_done": sum(memo.get("series", 0) for memo in memos.values()),
+        }
+
+    def results(self, name):
+        # type: (str) -> Dict[str, Any]
+        """Return one item of the results by path, where it is not empty."""
+        return {path: result[name] for path, result in self.state["results"].items() if result.get(name)}
+
+    def sentences(self, name):
+        # type: (str) -> List[str]
+        return [sentence for _path, found in sorted(self.results(name).items()) for sentence in found]
 
     def has_series_ids(self, path):
         # type: (str) -> bool
         """Return whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
         wanted = (os.path.join(path, "index"), os.path.join(path.split(os.sep)[0], "_series"))
         return all(os.path.isdir(os.path.join(self.dirs["data"], one)) for one in wanted)
-
-    def _size(self, path):
-        # type: (str) -> int
-        total = 0
-        for part, suffix in (("data", tsm_file.SUFFIX), ("wal", wal.SUFFIX)):
-            for name in names(os.path.join(self.dirs[part], path), suffix):
-                with unless_removed():
-                    total += os.path.getsize(os.path.join(self.dirs[part], path, name))
-        return total
-
-    def _step(self, path, size):
-        # type: (str, Optional[int]) -> None
-        if size is None:
-            self.policy(path)
-            return
-        self.shard(path)
-        self.state["progress"]["shards_done"] += 1
-        self.state["progress"]["bytes_done"] += size
 
     def listed_shards(self):
         # type: () -> Dict[str, Optional[str]]
@@ -186,46 +254,9 @@ class Job(object):
 
         return persistent(look) if self.uses_meta_db() else []
 
-    def queries(self, path):
-        # type: (str) -> serving.ShardQueries
-        return serving.ShardQueries(self.api, *to_text(path).split(os.sep)[:2])
-
-    def unserved(self, path, live):
-        # type: (str, Shard) -> Dict[str, List[serving.Failure]]
-        """Return, by measurement, the stored values that the server does not return although no client is changing them."""
-        views = [live]
-
-        def look():
-            # type: () -> List[Any]
-            if views:
-                return self._failures(path, views.pop(), True)
-            with Shard(self.dirs, os_path(path)) as fresh:
-                return self._failures(path, fresh, False)
-
-        found = collections.defaultdict(list)
-        for failure, _writes in persistent(look, self.pause):
-            found[to_native(failure.measurement)].append(failure)
-        return found
-
-    def _failures(self, path, view, is_first):
-        # type: (str, Shard, bool) -> List[Any]
-        """Pair each failure with how often the WAL mentions its timestamp, so that a point that clients keep rewriting does not persist."""
-        queries = self.queries(path).run(Probes(view))
-        if is_first:
-            self.state["unqueryable"] += queries.unqueryable
-            self.state["skipped"] += ["whether the server returns shard {0} ({1})".format(path, error) for error in queries.limited]
-        if not queries.failures:
-            return []
-        failures = {one.series + keys.SEPARATOR + to_bytes(one.field): one for one in queries.failures}
-        return [
-            (failures[key], sum(part[1].count(struct.pack(">q", failures[key].time)) for part in parts if part[0] is None))
-            for key, parts in view.columns()
-            if key in failures
-        ]
-
     def wrong_tags(self, path):
-        # type: (str) -> Dict[str, str]
-        """Return an example for each tag key of a retention policy that selects a foreign series."""
+        # type: (str) -> Dict[str, Any]
+        """Return as "tags" an example for each tag key of a retention policy that selects a foreign series."""
         examples = {}  # type: Dict[str, str]
 
         def tag_keys():
@@ -239,6 +270,15 @@ class Job(object):
 
         wrong = {name: examples[name] for name in persistent(tag_keys)}
         error = wrong.pop("", None)
-        if error and os.path.isdir(os.path.join(self.dirs["data"], os_path(path))):
-            self.state["skipped"].append("the tag index of {0} ({1})".format(path_text(path), error))
-        return wrong
+        is_skipped = error and os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
+        return {"tags": wrong, "skipped": ["the tag index of {0} ({1})".format(path_text(path), error)] if is_skipped else []}
+
+
+def _only(memo, *names):
+    # type: (Dict[str, Any], *str) -> Dict[str, Any]
+    return {name: memo[name] for name in names if name in memo}
+
+
+def _unreadable(error):
+    # type: (EnvironmentError) -> FleetError
+    return FleetError("The data cannot be read: {0}".format(error), remedy="run as root, and check the disk")

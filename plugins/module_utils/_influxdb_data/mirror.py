@@ -169,6 +169,12 @@ def _is_copy(path, info):
     return False
 
 
+def link_or_copy(source, target, info):
+    # type: (str, str, os.stat_result) -> None
+    if not (source.endswith(IMMUTABLE) and _link(source, target)):
+        _copy(source, target, info, 0)
+
+
 def _link(source, target):
     # type: (str, str) -> bool
     try:

@@ -14,6 +14,7 @@ __metaclass__ = type
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
 
 import collections
+import itertools
 import os
 import re
 
@@ -42,8 +43,14 @@ def _add(points, field, point, is_first):
     return bool(point)
 
 
+def _last_point(part, parts):
+    # type: (Any, List[Any]) -> Any
+    blocks = column.blocks([part])
+    return column.point_at(parts, blocks[-1].last) if blocks else None
+
+
 class Probes(object):
-    """Iterates over the probes of a shard. unqueryable: how many series or fields no query can name."""
+    """The probes of a shard. unqueryable: how many series or fields no query can name."""
 
     def __init__(self, shard):
         # type: (Any) -> None
@@ -51,28 +58,27 @@ class Probes(object):
         self._shard = shard
         self._sources = set()  # type: Set[Any]
 
-    def __iter__(self):
-        # type: () -> Iterator[Probe]
+    def since(self, first):
+        # type: (bytes) -> Iterator[Probe]
+        """Yield the probes from a key on."""
         current, measurement, needs_series = b"", b"", False
         points = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
         covered = set()  # type: Set[bytes]
-        has_several = len(self._shard.files) > 1 or not self._shard.is_immutable()
-        for key, parts in self._shard.columns():
+        for key, parts in itertools.dropwhile(lambda item: item[0] < first, self._shard.columns()):
             series, _separator, field = key.partition(keys.SEPARATOR)
             if series != current:
                 for probe in self._of_series(current, points):
                     yield probe
-                needs_series = self._needs_series(series) or not current
-                name = keys.COMMA.split(series, maxsplit=1)[0]
+                needs_series, name = self._needs_series(series) or not current, keys.measurement_of(series)
                 current, measurement, points, covered = series, name, {}, covered if name == measurement else set()
             if needs_series or field not in covered:
                 is_needed = needs_series or self._needs_field(measurement, field)
                 if not is_needed or _add(points, field, column.first_point(parts), True):
                     covered.add(field)
                     needs_series = False
-            if has_several:
-                for point in self._of_new_sources(parts):
-                    _add(points, field, point, False)
+            for part in parts:
+                if part[0] not in self._sources and _add(points, field, _last_point(part, parts), False):
+                    self._sources.add(part[0])
         for probe in self._of_series(current, points):
             yield probe
 
@@ -83,17 +89,6 @@ class Probes(object):
     def _needs_field(self, measurement, field):
         # type: (bytes, bytes) -> bool
         return True
-
-    def _of_new_sources(self, parts):
-        # type: (List[Any]) -> List[Tuple[int, Any]]
-        found = []
-        for part in parts:
-            blocks = [] if part[0] in self._sources else column.blocks([part])
-            point = column.point_at(parts, blocks[-1].last) if blocks else None
-            if point:
-                self._sources.add(part[0])
-                found.append(point)
-        return found
 
     def _of_series(self, series, points):
         # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]

@@ -11,6 +11,8 @@ __metaclass__ = type
 import collections
 import hashlib
 import itertools
+import os
+import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
@@ -18,11 +20,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe, Probes  # noqa: F401 (read by type comments)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe  # noqa: F401 (read by type comments)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
-    from typing import Any, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,8 +34,11 @@ Failure = collections.namedtuple("Failure", ["series", "measurement", "field", "
 is_series, is_field: the server returned nothing of this series, or of this field in the whole measurement.
 """
 
-PROBES_PER_REQUEST = 1000
-SERIES_PER_STATEMENT = 100
+PROBES_PER_REQUEST = 8000
+PROBES_PER_URL = 100
+"""Before 1.0, a query may have to fit into a URL."""
+NAMED_VALUES, PREFIXES = 8, 64
+"""A condition names so many tag values. More are selected by at most so many prefixes, because the server logs each query."""
 CONFIRMED_ALONE = 100
 """After so many failures, a measurement gets statements of its own, and a series that they do not return is not queried again."""
 DIGEST = 12
@@ -46,22 +51,21 @@ def describe(failure):
     )
 
 
-def pack_names(unserved):
-    # type: (Dict[str, List[Failure]]) -> str
+def pack_names(failures):
+    # type: (List[Failure]) -> str
     """Return the digests of what is not served. A later check may query another field of such a series, or another series of a field."""
     digests = set()
-    for failure in itertools.chain(*unserved.values()):
+    for failure in failures:
         key, series, field = _digests(failure)
         digests.update([series if failure.is_series else key] + ([field] if failure.is_field else []))
     return "".join(sorted(digests))
 
 
-def newly_unserved(unserved, packed):
-    # type: (Dict[str, List[Failure]], str) -> Dict[str, List[Failure]]
-    """Return the failures that a result of pack_names does not cover."""
+def newly_unserved(packed):
+    # type: (str) -> Callable[[List[Failure]], List[Failure]]
+    """Return a function that leaves out the failures that results of pack_names cover."""
     known = {packed[at : at + DIGEST] for at in range(0, len(packed), DIGEST)}
-    new = {name: [one for one in found if known.isdisjoint(_digests(one))] for name, found in unserved.items()}
-    return {name: found for name, found in new.items() if found}
+    return lambda failures: [one for one in failures if known.isdisjoint(_digests(one))]
 
 
 def _digests(failure):
@@ -72,29 +76,31 @@ def _digests(failure):
 
 
 class ShardQueries(object):
-    """Queries one shard. After run(): failures; limited, the errors of queries that no split brought within the limits; unqueryable."""
+    """Queries one shard. limited: the errors of queries that no split brought within the limits."""
 
     def __init__(self, api, database, policy):
         # type: (Any, str, str) -> None
         self.failures = []  # type: List[Failure]
         self.limited = set()  # type: Set[str]
-        self.unqueryable = 0
         self._api = api
         self._database = database
         self._policy = policy
-        self._size = PROBES_PER_REQUEST if api.version >= [1, 0] else SERIES_PER_STATEMENT
+        self._size = PROBES_PER_REQUEST if api.version >= [1, 0] else PROBES_PER_URL
         self._failed = collections.Counter()  # type: Dict[str, int]
         self._served = set()  # type: Set[Tuple[str, str]]
         self._tag, self._field = (u"::tag", u"::field") if api.version >= [1, 0] else (u"", u"")
 
-    def run(self, probes):
-        # type: (Probes) -> ShardQueries
+    def query(self, probes):
+        # type: (List[Probe]) -> None
         wanted = (probe for probe in probes if self._is_wanted(probe.measurement))
         for batch in iter(lambda: list(itertools.islice(wanted, self._size)), []):
             self._query(batch)
-        self.unqueryable = probes.unqueryable
-        self.failures = [one._replace(is_field=(one.measurement, one.field) not in self._served) for one in self.failures]
-        return self
+
+    def take_failures(self):
+        # type: () -> List[Failure]
+        found = [one._replace(is_field=(one.measurement, one.field) not in self._served) for one in self.failures]
+        self.failures, self._failed = [], collections.Counter()
+        return found
 
     def _is_wanted(self, measurement):
         # type: (str) -> bool
@@ -166,10 +172,8 @@ class ShardQueries(object):
             shape = tuple(sorted(probe.values)), None if probe.is_first else probe.time
             groups[shape, probe.measurement, tuple(name for name, _value in probe.tags)].append(probe)
         for (shape, measurement, names), members in groups.items():
-            for start in range(0, len(members), SERIES_PER_STATEMENT):
-                chunk = members[start : start + SERIES_PER_STATEMENT]
-                tags = {name: sorted({probe.tags[index][1] for probe in chunk}) for index, name in enumerate(names)}
-                shared[shape, self._where(tags), measurement in separate and measurement] += chunk
+            tags = {name: sorted({probe.tags[index][1] for probe in members}) for index, name in enumerate(names)}
+            shared[shape, self._where(tags), measurement in separate and measurement] += members
         return [
             self._select(shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members])
             for (shape, where, _own), members in shared.items()
@@ -212,10 +216,24 @@ class ShardQueries(object):
 
 def _any_of(tag, values):
     # type: (str, List[str]) -> str
-    """A balanced tree of ORs: the server stacks an iterator for each level."""
-    if len(values) == 1:
-        return u"{0}={1}".format(tag, literal(values[0]))
-    return u"({0} OR {1})".format(_any_of(tag, values[: len(values) // 2]), _any_of(tag, values[len(values) // 2 :]))
+    """Return a condition that sorted values meet, and few others."""
+    if len(values) <= NAMED_VALUES:
+        return u"({0})".format(u" OR ".join(u"{0}={1}".format(tag, literal(value)) for value in values))
+    common = os.path.commonprefix([values[0], values[-1]])  # noqa: RUF071 (not paths)
+    suffixes = {u""}
+    for end in range(len(common) + 1, len(common) + 1 + max(map(len, values))):
+        longer = {value[len(common) : end] for value in values}
+        if len(longer) > PREFIXES:
+            break
+        suffixes = longer if len(longer) > len(suffixes) else suffixes
+        if len(suffixes) == len(values):
+            break
+    return u"{0}=~/(?s)^{1}({2})/".format(tag, _escape(common), u"|".join(map(_escape, sorted(suffixes))) or (u"" if common else u"."))
+
+
+def _escape(text):
+    # type: (str) -> str
+    return re.sub(u"[^0-9A-Za-z_]", lambda match: u"\\x{{{0:x}}}".format(ord(match.group())), text)
 
 
 def _mismatches(probe, rows):

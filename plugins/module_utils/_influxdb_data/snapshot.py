@@ -6,7 +6,7 @@
 
     meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
     manifest.json        written last; lists each shard's files, with the checksums of the TSM files
-    activity/            what clients did after the start (see recorder.py)
+    activity/            the files when the server began to accept connections (see start.py)
 """
 
 from __future__ import absolute_import, division, print_function
@@ -84,6 +84,12 @@ def file_path(dirs, shard, name):
     return os.path.join(dirs["wal" if name.endswith(wal.SUFFIX) else "data"], shard, name)
 
 
+def is_same_file(info, entry):
+    # type: (os.stat_result, Dict[str, Any]) -> bool
+    """Return whether a file has the size and modification time of a manifest entry. A copy may keep the time less exactly."""
+    return info.st_size == entry.get("size") and abs(info.st_mtime - entry["mtime"]) < 0.001
+
+
 def finished(backup_dir):
     # type: (str) -> List[Snapshot]
     """Return the snapshots of a change, oldest first."""
@@ -128,6 +134,7 @@ class Builder(object):
         # type: (Dict[str, str], str) -> None
         earlier = finished(backup_dir)
         self.dirs = dirs
+        self._removed = []  # type: List[str]
         self.snapshot = Snapshot(backup_dir, earlier[-1].number + 1 if earlier else 1)
         self._checked = read_json(os.path.join(backup_dir, CHECKED))
         self._whole = self._checked.get("level", "points") == "points"
@@ -146,6 +153,11 @@ class Builder(object):
         # type: () -> None
         for part in PARTS:
             self._mirrors[part].sync(live=True)
+
+    def note_removed_files(self):
+        # type: () -> None
+        """The stop loses what was deleted under the running server, and leaves no trace of that."""
+        self._removed = integrity.shards_with_removed_files(self.dirs)
 
     def check_new_files(self):
         # type: () -> None
@@ -171,6 +183,7 @@ class Builder(object):
             "whole_digests": self._whole,
             "dirs": {part: path_text(self.dirs[part]) for part in PARTS},
             "shards": self._shards(),
+            "removed": self._removed,
         }
         write_json(self.snapshot.manifest_path, self.snapshot.manifest)
         return self.snapshot

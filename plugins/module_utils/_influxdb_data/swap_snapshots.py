@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a snapshot before every start of the service during a swap, and starts the recorder of client activity."""
+"""Takes a snapshot before every start of the service during a swap, and has the start captured."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,7 +14,7 @@ import os
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, recorder, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, snapshot, start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS, Snapshots
 
@@ -64,7 +64,9 @@ class SwapSnapshots(Snapshots):
         with self._guarded():
             builder = self._building()
             builder.prepare()
-            if not self._warn:
+            if self._warn:
+                builder.note_removed_files()
+            else:
                 builder.check_new_files()
                 self._refuse_removed_files()
                 builder.prepare()
@@ -83,7 +85,7 @@ class SwapSnapshots(Snapshots):
                 remove_entry(os.path.join(self._backup_dir, name))
             self._taken.append(self._building().finish(self._purpose()))
             self._builder = None
-            recorder.start(self._taken[-1], self._address)
+            start.watch(self._taken[-1], self._address)
 
     def _purpose(self):
         # type: () -> str

@@ -25,18 +25,23 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data imp
     snapshot,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.activity import Period
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.comparison import Comparison, count_values
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.comparison import Comparison
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAX_DIFFERENCES = 50
+MERGED_BLOCKS = 100000
 FORMER_CAP = 100
 """Baselines without unserved_names have only the number of failures in each measurement, and stopped counting here."""
 
@@ -55,35 +60,49 @@ class Verification(job.Job):
         is_restored = any(one.manifest["purpose"] == snapshot.RESTORE for one in self.snapshots)
         later = read_json(os.path.join(self.backup_dir, snapshot.CHECKED_ROLLBACK)) if self.is_rollback and not is_restored else {}
         self.baselines = [self.checked, later]
+        self._removed = integrity.shards_with_removed_files(self.dirs)
+        self._differing = 0
 
-    def begin(self):
+    def subject(self):
+        # type: () -> List[Any]
+        return super(Verification, self).subject() + [one.manifest["taken"] for one in self.snapshots]
+
+    def shards(self):
         # type: () -> List[str]
-        self.state.update(differences={}, counts={}, shards=[])
+        listed = self.listed_shards()
+        return [path for path in self._stored_shards() if path in listed]
+
+    def _stored_shards(self):
+        # type: () -> List[str]
         if self.snapshots:
             paths = {path for one in self.snapshots for path in one.manifest["shards"] if os.path.basename(path).isdigit()}
         else:
             paths = set(self.checked.get("files", ()))
-        if self.params["level"] != "metadata":
-            self.state["shards"] = sorted(path for path in paths if not integrity.is_internal(path))
-        listed = self.listed_shards()
-        return [path for path in self.state["shards"] if path in listed]
+        return sorted(path for path in paths if not integrity.is_internal(path)) if self.params["level"] != "metadata" else []
 
-    def shard(self, path):
-        # type: (str) -> None
-        """A difference counts if the last round still finds one: the evidence of a client's change can lag behind the change."""
-        for attempt in range(job.ROUNDS):
-            time.sleep(self.pause if attempt else 0)
+    def shard(self, task):
+        # type: (Any) -> Dict[str, Any]
+        """A difference in live files counts if the last round still finds one, because a round can catch a change halfway."""
+        memo = task.memo
+        while not memo.get("is_compared"):
             try:
-                with Shard(self.dirs, os_path(path)) as live:
-                    problems = self._compare(path, live)
-                    if not problems:
-                        problems = self._check_serving(path, live)
-                        break
+                memo["problems"], is_final = self._compare(task)
             except Damaged as error:
-                problems = [self._damage(path, error)]
-        if problems:
-            self.state["differences"][path] = ["Shard {0}: {1}".format(path, problem) for problem in problems]
-            self.pause = job.PAUSE if len(self.state["differences"]) < 10 else 0.0
+                memo["problems"], is_final = [self._damage(task.path, error)], False
+            memo["round"] = memo.get("round", 0) + 1
+            memo["is_compared"] = is_final or not memo["problems"] or memo["round"] == job.ROUNDS
+            if not memo["is_compared"]:
+                del memo["compared"]
+                time.sleep(self.pause)
+        result = {"counts": dict(memo["compared"].get("0", {}).get("counts", {}))}  # type: Dict[str, Any]
+        problems = memo["problems"]
+        try:
+            problems = problems + self._count_and_query(task, result, not problems)
+        except Damaged as error:
+            problems = problems or [self._damage(task.path, error)]
+        self._differing += bool(problems)
+        self.pause = job.PAUSE if self._differing < 10 else 0.0
+        return dict(result, differences=["Shard {0}: {1}".format(task.path, problem) for problem in problems])
 
     def _damage(self, path, error):
         # type: (str, Damaged) -> str
@@ -91,44 +110,79 @@ class Verification(job.Job):
         rejected = [path_text(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
         return error.sentence + ("; the server set {0} aside".format(name_list(rejected)) if rejected else "")
 
-    def _compare(self, path, live):
-        # type: (str, Shard) -> List[str]
-        if not self.periods:
-            self.state["counts"][path] = {"values": count_values(live, {}) if self.whole else 0}
+    def _compare(self, task):
+        # type: (Any) -> Tuple[List[str], bool]
+        """Return the problems, and whether they were found in a capture. That does not show a file that was deleted afterwards."""
+        states = task.memo.setdefault("compared", {})
         for position, period in enumerate(self.periods):
-            if period.snapshot.files(path):
-                comparison = Comparison(self.periods[position:], os_path(path), live, self.whole)
+            if period.snapshot.files(task.path):
+                comparison = Comparison(self.periods[position:], task, self.dirs, self.whole, states.setdefault(str(position), {}))
+                removed = self._removed + [path for one in self.snapshots[position + 1 :] for path in one.manifest.get("removed", ())]
+                is_captured = task.path not in removed and comparison.use_capture()
                 problems = comparison.run()
-                if position == 0:
-                    self.state["counts"][path] = comparison.counts
-                if problems and (comparison.counts["missing"] or not self._was_repaired(path, period.snapshot, live)):
-                    return problems
-        return []
+                if problems and (comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot)):
+                    return problems, is_captured
+        return [], True
 
-    def _was_repaired(self, path, later, live):
-        # type: (str, snapshot.Snapshot, Shard) -> bool
+    def _was_repaired(self, path, later):
+        # type: (str, snapshot.Snapshot) -> bool
         """Return whether a file of the first snapshot that a later one lacks is back. Its values rightly replace those of the later one."""
-        return any(source.name in self.snapshots[0].files(path) and source.name not in later.files(path) for source in live.files)
+        live = names(os.path.join(self.dirs["data"], os_path(path)), tsm_file.SUFFIX)
+        return any(name in self.snapshots[0].files(path) and name not in later.files(path) for name in live)
 
-    def _check_serving(self, path, live):
-        # type: (str, Shard) -> List[str]
-        worse = self.unserved(path, live)
-        for baseline in self.baselines:
-            if "unserved_names" in baseline:
-                worse = serving.newly_unserved(worse, baseline["unserved_names"].get(path, ""))
-            else:
-                counts = baseline.get("unserved", {}).get(path, {})
-                worse = {name: found for name, found in worse.items() if counts.get(name, 0) < min(len(found), FORMER_CAP)}
+    def _count_and_query(self, task, result, queries):
+        # type: (Any, Dict[str, Any], bool) -> List[str]
+        """Count the values of the first snapshot, and query those of the last. Where that is damaged, the live files equal it."""
+        holders = [one for one in self.snapshots if one.files(task.path)]
+        try:
+            if len(holders) > 1 and holders[0] is self.snapshots[0] and self.whole and "count" not in task.memo:
+                with Outline(holders[0].dirs, os_path(task.path)) as first:
+                    self._count(task, first, holders[0])
+            return self._query(task, result, holders[-1] if holders else None, queries)
+        except Damaged:
+            if not queries or not holders:
+                raise
+            return self._query(task, result, None, queries)
+
+    def _query(self, task, result, holder, queries):
+        # type: (Any, Dict[str, Any], Optional[snapshot.Snapshot], bool) -> List[str]
+        with Outline(holder.dirs if holder else self.dirs, os_path(task.path)) as outline:
+            if self.whole and "count" not in task.memo and (not self.snapshots or self.snapshots[0].files(task.path)):
+                self._count(task, outline, holder)
+            result["counts"].update(task.memo.get("count", {}))
+            if not queries:
+                return []
+            known = "".join(baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines)
+            found = Search(self, task).run(Probes(outline), serving.newly_unserved(known))
+        result.update((name, found.get(name)) for name in ("skipped", "unqueryable", "deleted", "deleted_example"))
+        worse = found["counts"]
+        for counts in [one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one]:
+            worse = {name: count for name, count in worse.items() if counts.get(name, 0) < min(count, FORMER_CAP)}
         if not worse:
             return []
-        first = serving.describe(worse[min(worse)][0])
-        return ["stored data of {0} is not served, first in {1}".format(plural(len(worse), "measurement"), first)]
+        return ["stored data of {0} is not served, first in {1}".format(plural(len(worse), "measurement"), found["examples"][min(worse)])]
+
+    def _count(self, task, outline, holder):
+        # type: (Any, Outline, Optional[snapshot.Snapshot]) -> None
+        """Only a merge shows which values of several files are the same point, and that is affordable for a small shard alone."""
+        entries = holder.files(task.path) if holder else {}
+        known = {name: entry for name, entry in entries.items() if "values" in entry}
+        counts = [(known.get(one.name) or task.examine(one, True))["values"] for one in outline.files]
+        is_small = sum(one.index_bytes() for one in outline.files) // tsm_file.ENTRY.size + outline.logged <= MERGED_BLOCKS
+        is_exact = len(counts) == 1 and outline.is_immutable()
+        if None in counts or (is_small and not is_exact):
+            with Shard(holder.dirs if holder else self.dirs, os_path(task.path)) as shard:
+                windows = (window for _key, parts in shard.columns() for window in column.windows(parts))
+                task.memo["count"] = {"values": sum(column.count(sides[0], start, end) for start, end, sides in windows)}
+        else:
+            task.memo["count"] = {"values": sum(counts) + outline.logged, "as_stored": int(not is_exact)}
 
     def policy(self, path):
-        # type: (str) -> None
+        # type: (str) -> Dict[str, Any]
         before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(path, {})}
-        examples = [example for name, example in sorted(self.wrong_tags(path).items()) if name not in before]
-        self.state["differences"][path] = ["The index of {0} is wrong: {1}".format(path, example) for example in examples]
+        found = self.wrong_tags(path)
+        examples = [example for name, example in sorted(found["tags"].items()) if name not in before]
+        return dict(found, differences=["The index of {0} is wrong: {1}".format(path, example) for example in examples])
 
     def end(self):
         # type: () -> Dict[str, Any]
@@ -137,7 +191,7 @@ class Verification(job.Job):
             return {"comparison": {}, "needs_fingerprint": True}
         has_metadata = self.uses_meta_db() and all(catalog.exists(one.dirs["meta"]) for one in self.snapshots)
         record = {"level": self.params["level"], "method": "snapshot", "notes": [], "before": {}, "after": {}}  # type: Dict[str, Any]
-        record.update(differences=self.metadata_disagreements(), skipped=self.state["skipped"])
+        record.update(differences=self.metadata_disagreements(), skipped=self.sentences("skipped"))
         record["snapshot"] = self.snapshots[-1].number if self.snapshots else 0
         if self.snapshots and self.snapshots[0].manifest["purpose"] == snapshot.RESTORE:
             record["method"] = RESTORED
@@ -182,11 +236,11 @@ class Verification(job.Job):
     def _add_shards(self, record, has_metadata):
         # type: (Dict[str, Any], bool) -> None
         """A shard that the server no longer lists was dropped or has expired. The metadata comparison decides whether that is a loss."""
-        listed = self.listed_shards()
-        unlisted = [path for path in self.state["shards"] if path not in listed]
-        damaged = [path for path in self._known("damaged") if path in listed and path in self.state["differences"]]
+        listed, differing = self.listed_shards(), self.results("differences")
+        unlisted = [path for path in self._stored_shards() if path not in listed]
+        damaged = [path for path in self._known("damaged") if path in listed and path in differing]
         excluded = set(unlisted + damaged)
-        record["differences"] += [one for path, found in sorted(self.state["differences"].items()) if path not in excluded for one in found]
+        record["differences"] += [one for path in sorted(differing) if path not in excluded for one in differing[path]]
         if not has_metadata:
             record["differences"] += ["Shard {0} is gone from the metadata".format(one) for one in unlisted if self._is_forgotten(one)]
         if unlisted:
@@ -194,7 +248,12 @@ class Verification(job.Job):
         if damaged:
             record["partial_accepted"] = not record["skipped"]
             record["skipped"] += ["shard {0}, which was damaged before the change".format(path) for path in damaged]
-        self._add_counts(record, [counts for path, counts in self.state["counts"].items() if path not in excluded])
+        results = self.state["results"]
+        self._add_counts(record, [one["counts"] for path, one in results.items() if "counts" in one and path not in excluded])
+        deleted = {path: count for path, count in self.results("deleted").items() if path not in excluded}
+        if deleted:
+            note = 'Deleted after the start, and so not queried: {0} series, such as "{1}" in shard {2}'
+            record["notes"].append(note.format(sum(deleted.values()), results[min(deleted)]["deleted_example"], min(deleted)))
 
     def _is_forgotten(self, path):
         # type: (str) -> bool
@@ -216,9 +275,12 @@ class Verification(job.Job):
         if self.whole and self.snapshots:
             unchanged = plural(len(shards) - total["by_value"], "shard")
             record["notes"].append("{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"]))
+        if total["as_stored"]:
+            note = "In {0}, a value that was overwritten or deleted counts until a compaction removes it"
+            record["notes"].append(note.format(plural(total["as_stored"], "large shard")))
         if total["deleted"] or total["overwritten"]:
             deleted = plural(total["deleted"], "value")
-            record["notes"].append("After the start, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))
+            record["notes"].append("While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))
 
     def _add_caveats(self, record):
         # type: (Dict[str, Any]) -> None
@@ -230,7 +292,7 @@ class Verification(job.Job):
         if self._known("unserved"):
             places = name_list(self._known("unserved"), 5)
             record["notes"].append("Data that was already not served before the change is compared in the files only: {0}".format(places))
-        if self.state["unqueryable"]:
+        if self.results("unqueryable"):
             record["notes"].append("Series and fields whose names InfluxQL cannot express are compared in the files only")
 
 

@@ -53,7 +53,7 @@ ARGUMENTS = {
     "left_by_new": {"type": "list", "elements": "dict", "default": []},
     "storage": {"type": "dict"},
 }  # type: Dict[str, Dict[str, Any]]
-ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster"))
+ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint"))
 
 PAUSE = 0.05
 

@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
@@ -16,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, snapshot, start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
@@ -92,6 +93,8 @@ class Worker(object):
         server.start(program)
         self._report(phase="start-up", pid=server.process.pid)
         started = server.wait()
+        if is_first and self._params["verify_files"]:
+            start.capture(snapshot.finished(self._workspace.storage)[-1], time.time())
         self._report(phase="comparison", **(started if is_first else {}))
         try:
             self._verify(server, dict(self._params, url=started["url"]), served)
@@ -138,7 +141,7 @@ class Worker(object):
 
     def _snapshot(self, dirs):
         # type: (Dict[str, str]) -> None
-        """The trial server has no clients, so the record of their activity is complete and empty."""
+        """The trial server has no clients, so nothing that it changes is attributed to them."""
         remove_entry(os.path.join(self._workspace.storage, "snapshots"))
         builder = snapshot.Builder(dirs, self._workspace.storage)
         builder.prepare()

@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import bisect
 import operator
+import struct
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
@@ -143,6 +144,13 @@ def blocks(column):
     return found
 
 
+def reaches(part, first, last):
+    # type: (Any, int, int) -> bool
+    """Return whether a part may have points in a time range, without making its blocks."""
+    times = struct.Struct(">" + "qq12x" * (len(part[1]) // ENTRY.size)).unpack(part[1]) if part[0] else (first,)
+    return bool(min(times) <= last and max(times) >= first)
+
+
 def windows(*columns):
     # type: (*Sequence[Any]) -> Iterator[Tuple[int, int, List[List[Block]]]]
     """Cut the time that columns cover into ascending windows. Yield start, end, and each column's blocks that reach into the window.
@@ -186,13 +194,12 @@ def count(overlapping, start, end):
 def first_point(column):
     # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
     """Return the earliest timestamp and its value; None if everything is deleted."""
-    source, data, tombstones = column[0]
-    if len(column) == 1 and source is not None and not tombstones and len(data) == ENTRY.size:
-        block = FileBlock(source, ENTRY.unpack(data), [])
-        return block.first, block.first_value()
     if not any(part[2] for part in column):
-        earliest = sorted(blocks(column), key=lambda block: (block.first, -block.rank))
-        return (earliest[0].first, earliest[0].first_value()) if earliest else None
+        earliest = None  # type: Optional[Block]
+        for source, data, _tombstones in column:
+            for block in [FileBlock(source, ENTRY.unpack_from(data), [])] if source else blocks([(None, data, b"")]):
+                earliest = earliest if earliest and earliest.first < block.first else block
+        return (earliest.first, earliest.first_value()) if earliest else None
     for start, end, sides in windows(column):
         found = points(sides[0], start, end)
         if found:

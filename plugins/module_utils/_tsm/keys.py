@@ -33,6 +33,12 @@ def parse_series(series):
     return parts[0], [(pair[0].replace(b"\\=", b"="), pair[-1].replace(b"\\=", b"=")) for pair in pairs]
 
 
+def measurement_of(series):
+    # type: (bytes) -> bytes
+    """Return the measurement of a series key, with its escapes."""
+    return COMMA.split(series, maxsplit=1)[0] if b"\\" in series else series.partition(b",")[0]
+
+
 def printable(name):
     # type: (bytes) -> str
     """Return a stored name as text for a message."""

@@ -10,17 +10,16 @@ __metaclass__ = type
 
 import contextlib
 import errno
-import itertools
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter, merged
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,9 +45,20 @@ def _directories(parent):
 
 
 def names(directory, suffix):
-    # type: (str, str) -> List[str]
+    # type: (str, Any) -> List[str]
     """Return the files of one kind, in the order in which the server reads them."""
     return [name for name in list_dir(directory) if name.endswith(suffix)]
+
+
+def storage_files(dirs, path):
+    # type: (Dict[str, str], str) -> List[Tuple[str, os.stat_result]]
+    """Return the path and status of a shard's WAL segments, TSM files and tombstones that have content."""
+    paths = [
+        os.path.join(dirs[part], path, name)
+        for part, suffixes in (("wal", wal.SUFFIX), ("data", (tsm_file.SUFFIX, tombstones.SUFFIX)))
+        for name in names(os.path.join(dirs[part], path), suffixes)
+    ]
+    return [(one, info) for one, info in zip(paths, [status(one, True) for one in paths]) if info and info.st_size]
 
 
 @contextlib.contextmanager
@@ -63,10 +73,14 @@ def unless_removed():
 
 
 class Shard(object):
-    """Use as a context manager. files: the open TSM files; incomplete: a Damaged for each WAL segment that ends inside an entry."""
+    """Use as a context manager. files: the open TSM files; incomplete: a Damaged for each WAL segment that ends inside an entry.
 
-    def __init__(self, dirs, path):
-        # type: (Dict[str, str], str) -> None
+    borrowed: the paths of further TSM files, by name.
+    """
+
+    def __init__(self, dirs, path, borrowed=None):
+        # type: (Dict[str, str], str, Optional[Dict[str, str]]) -> None
+        self._borrowed = borrowed or {}
         self.data_dir = os.path.join(dirs["data"], path)
         self.wal_dir = os.path.join(dirs["wal"], path)
         self.files = []  # type: List[tsm_file.TsmFile]
@@ -75,7 +89,7 @@ class Shard(object):
         self._log = Sorter()
 
     def __enter__(self):
-        # type: () -> Shard
+        # type: () -> Any
         """The WAL comes first: the server removes a segment only after its values are in a TSM file."""
         try:
             self._read_wal()
@@ -95,16 +109,20 @@ class Shard(object):
         for name in names(self.wal_dir, wal.SUFFIX):
             path = os.path.join(self.wal_dir, name)
             with unless_removed():
-                offset = wal.read(path, self._log.add)
+                offset = wal.read(path, self._add_operation)
                 if offset is not None:
                     self.incomplete.append(Damaged(path, "the entry at byte {0} is truncated".format(offset)))
+
+    def _add_operation(self, key, operation):
+        # type: (bytes, bytes) -> None
+        self._log.add(key, operation)
 
     def _open_files(self):
         # type: () -> None
         for _attempt in range(ATTEMPTS):
             found = names(self.data_dir, tsm_file.SUFFIX)
             with unless_removed():
-                for name in found:
+                for name in sorted(set(found).union(self._borrowed)):
                     self._open(name)
                 if found == names(self.data_dir, tsm_file.SUFFIX):
                     return
@@ -114,7 +132,7 @@ class Shard(object):
     def _open(self, name):
         # type: (str) -> None
         path = os.path.join(self.data_dir, name)
-        self.files.append(tsm_file.TsmFile(path))
+        self.files.append(tsm_file.TsmFile(self._borrowed.get(name, path)))
         self._deleted[name] = Sorter(1 << 20)
         with unless_removed():
             for key, deleted in tombstones.read(os.path.splitext(path)[0] + tombstones.SUFFIX):
@@ -136,21 +154,14 @@ class Shard(object):
     def columns(self):
         # type: () -> Iterator[Tuple[bytes, List[Any]]]
         """Yield each key with its column, in key order."""
-        if len(self.files) == 1 and self.is_immutable():
-            only = self.files[0]
-            return ((key, [(only, entries, b"")]) for key, entries in only.index())
         streams = [self._parts(source) for source in self.files]
         if not self._log.is_empty():
             streams.append((key, (None, log, b"")) for key, log in self._log.items())
         return merged(streams)
 
-    def types(self):
-        # type: () -> Iterator[Tuple[bytes, int]]
-        """Yield the keys of each file and of the WAL with their type in TSM numbering, whether or not they are deleted."""
-        logged = ((key, wal.last_type(log) - 1) for key, log in self._log.items())
-        return itertools.chain(*[source.index(True) for source in self.files] + [(pair for pair in logged if pair[1] >= 0)])
-
     def _parts(self, source):
         # type: (tsm_file.TsmFile) -> Iterator[Tuple[bytes, Any]]
+        if self._deleted[source.name].is_empty():
+            return ((key, (source, entries, b"")) for key, entries in source.index())
         deleted = Cursor(self._deleted[source.name].items())
         return ((key, (source, entries, deleted.get(key, b""))) for key, entries in source.index())

@@ -9,27 +9,35 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import io
+import operator
 import os
 import struct
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, keys
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged, parsing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.snappy import varint
 
 try:
-    from typing import Any, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SUFFIX = ".tsm"
 HEADER = b"\x16\xd1\x16\xd1\x01"
+DIGEST_OF_HEADER = zlib.crc32(HEADER) & 0xFFFFFFFF
 FOOTER = struct.Struct(">Q")
 ENTRY = struct.Struct(">qqQI")
 """One block in the index: first and last timestamp, offset, size."""
 KEY_LENGTH, CHECKSUM = struct.Struct(">H"), struct.Struct(">I")
-AFTER_KEY = struct.Struct(">BH28xH")
-"""The type, the number of blocks, one ENTRY and the two bytes that follow it."""
-CHUNK = 1 << 20
+RECORD = struct.Struct(">BH")
+"""What follows a key in the index: the type and the number of blocks. Then comes an ENTRY for each."""
+CHUNK, INDEX_CHUNK = 1 << 20, 1 << 16
+
+
+def unobserved(_size):
+    # type: (int) -> None
+    """The step of a read that nothing throttles or interrupts."""
 
 
 def generation(name):
@@ -46,9 +54,8 @@ class TsmFile(object):
         # type: (str) -> None
         self.path = path
         self.name = os.path.basename(path)
-        self._blocks = io.open(path, "rb")  # noqa: SIM115 (open until close)
-        self._index = io.open(path, "rb")  # noqa: SIM115 (open until close)
-        self.status = os.fstat(self._blocks.fileno())
+        self._stream = io.open(path, "rb")  # noqa: SIM115 (open until close)
+        self.status = os.fstat(self._stream.fileno())
         self._index_end = self.status.st_size - FOOTER.size
         try:
             self._index_start = self._find_index()
@@ -58,16 +65,15 @@ class TsmFile(object):
 
     def close(self):
         # type: () -> None
-        self._blocks.close()
-        self._index.close()
+        self._stream.close()
 
     def _find_index(self):
         # type: () -> int
-        if self._blocks.read(len(HEADER)) != HEADER:
+        if self._stream.read(len(HEADER)) != HEADER:
             raise Damaged(self.path, "it does not start with the TSM header")
-        self._blocks.seek(max(0, self._index_end))
+        self._stream.seek(max(0, self._index_end))
         with parsing(self.path):
-            start = FOOTER.unpack(self._blocks.read(FOOTER.size))[0]
+            start = FOOTER.unpack(self._stream.read(FOOTER.size))[0]
         if not len(HEADER) <= start < self._index_end:
             raise Damaged(self.path, "it is truncated, or its index offset is wrong")
         return start
@@ -76,58 +82,128 @@ class TsmFile(object):
         # type: () -> int
         return self._index_end - self._index_start
 
-    def index(self, types=False):
-        # type: (bool) -> Iterator[Tuple[bytes, Any]]
-        """Yield each key with its packed ENTRY records, or with the type of its values. Only one iteration may be in progress at a time."""
-        left, previous, read = self.index_bytes(), b"", self._index.read
-        self._index.seek(self._index_start)
-        with parsing(self.path):
-            length = KEY_LENGTH.unpack(read(2))[0]
-            while left > 0:
-                # Most keys have one block, so one read gets the key, its entry and the length of the next key (or part of the footer).
-                data = read(length + AFTER_KEY.size)
-                key, (kind, blocks, following) = data[:length], AFTER_KEY.unpack_from(data, length)
-                left -= length + 5 + ENTRY.size * blocks
-                if left < 0 or key < previous or kind > encoding.UNSIGNED or not blocks:
-                    raise ValueError("its index is malformed near byte {0}".format(self._index.tell()))
-                if blocks > 1:
-                    data += read((blocks - 1) * ENTRY.size)
-                    following = KEY_LENGTH.unpack(data[-2:])[0]
-                yield key, kind if types else data[length + 3 : -2]
-                previous, length = key, following
+    def batches(self, position=0):
+        # type: (int) -> Iterator[Tuple[List[bytes], List[bytes], int]]
+        """Yield keys, the RECORD and entries of each, and the position in the index after them."""
+        previous, size = b"", INDEX_CHUNK
+        while position < self.index_bytes():
+            self._stream.seek(self._index_start + position)
+            names, records, used = _parse_index(self._stream.read(min(size, self.index_bytes() - position)))
+            if not names and size < self.index_bytes() - position:
+                size *= 2
+                continue
+            is_sorted = names and previous <= names[0] and names == sorted(names)
+            if not is_sorted or RECORD.unpack_from(max(records))[0] > encoding.UNSIGNED or min(map(len, records)) == RECORD.size:
+                raise Damaged(self.path, "its index is malformed after byte {0}".format(self._index_start + position))
+            previous, position, size = names[-1], position + used, INDEX_CHUNK
+            yield names, records, position
+
+    def index(self):
+        # type: () -> Iterator[Tuple[bytes, bytes]]
+        """Yield each key with its packed ENTRY records."""
+        return ((key, record[3:]) for names, records, _position in self.batches() for key, record in zip(names, records))
+
+    def read(self, offset, size):
+        # type: (int, int) -> bytes
+        """Return stored blocks with their checksums."""
+        if size <= CHECKSUM.size or offset + size > self._index_start:
+            raise Damaged(self.path, "its index points outside the data")
+        self._stream.seek(offset)
+        return self._stream.read(size)
 
     def block(self, offset, size):
         # type: (int, int) -> bytearray
         """Return the content of a block after checking its CRC."""
-        if size <= CHECKSUM.size or offset + size > self._index_start:
-            raise Damaged(self.path, "its index points outside the data")
-        self._blocks.seek(offset)
-        stored = self._blocks.read(size)
+        stored = self.read(offset, size)
         data = stored[4:]
         if not stored.startswith(CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF)):
             raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset))
         return bytearray(data)
 
-    def check(self):
-        # type: () -> Optional[int]
-        """Check every block. Return the number of values; None if blocks overlap in time, so that they may hold duplicates."""
-        total, overlapping = 0, False
-        for key, entries in self.index():
-            end = None
-            for at in range(0, len(entries), ENTRY.size):
-                first, last, offset, size = ENTRY.unpack_from(entries, at)
-                overlapping, end = overlapping or (end is not None and first <= end), last
-                try:
-                    total += encoding.count(self.block(offset, size))
-                except MALFORMED:
-                    raise Damaged(self.path, "a block of {0} is malformed".format(keys.describe(key)))
-        return None if overlapping else total
+    def check(self, state=None, step=unobserved):
+        # type: (Optional[Dict[str, Any]], Callable[[int], None]) -> Optional[int]
+        """Check every block. Return the number of values; None if blocks overlap in time, so that they may hold duplicates.
 
-    def digest(self, whole):
-        # type: (bool) -> int
+        step(bytes read) may raise, and a call with the same state then continues. So does digest(), with the bytes that were read here.
+        """
+        state = {} if state is None else state
+        for names, records, position in self.batches(state.get("position", 0)):
+            entries = b"".join([record[3:] for record in records])
+            numbers = struct.Struct(">" + "qqQI" * (len(entries) // ENTRY.size)).unpack(entries)
+            values = state.get("values", 0) + self._check_blocks(numbers[2::4], numbers[3::4], state)
+            overlaps = state.get("overlaps") or (len(numbers) > 4 * len(names) and _overlap(records, numbers[0::4], numbers[1::4]))
+            state.update(position=position, values=values, overlaps=overlaps)
+            step(sum(numbers[3::4]))
+        return None if state["overlaps"] else state["values"]
+
+    def _check_blocks(self, offsets, sizes, state):
+        # type: (Tuple[int, ...], Tuple[int, ...], Dict[str, Any]) -> int
+        """Blocks follow each other, so they are read together. Most have the timestamps of the one before, and so its count."""
+        data, base, length, total, count, times = b"", 0, 0, 0, 0, b"\xff" * 9
+        crc32, checksum, end = zlib.crc32, CHECKSUM.unpack_from, offsets[-1] + sizes[-1]
+        for offset, size in zip(offsets, sizes):
+            at = offset - base
+            if at < 0 or at + size > length or size <= 4:
+                data, base, at = self.read(offset, max(size, min(CHUNK, end - offset)) if size > 4 else size), offset, 0
+                length = len(data)
+                _extend_digest(state, data, base)
+            block = data[at + 4 : at + size]
+            if crc32(block) & 0xFFFFFFFF != checksum(data, at)[0]:
+                self.block(offset, size)
+            if not block.startswith(times, 1):
+                try:
+                    count, times = encoding.count(bytearray(block)), block[1 : sum(varint(bytearray(block[:11]), 1))]
+                except MALFORMED:
+                    raise Damaged(self.path, "the block at byte {0} is malformed".format(offset))
+            total += count
+        return total
+
+    def digest(self, whole, state=None, step=unobserved):
+        # type: (bool, Optional[Dict[str, Any]], Callable[[int], None]) -> int
         """Return the CRC-32 of the whole file, or of its index alone."""
-        self._blocks.seek(0 if whole else self._index_start)
-        crc = 0
-        for chunk in iter(lambda: self._blocks.read(CHUNK), b""):
-            crc = zlib.crc32(chunk, crc)
-        return crc & 0xFFFFFFFF
+        state = {} if state is None else state
+        state.setdefault("digest", DIGEST_OF_HEADER if whole else 0)
+        state.setdefault("digested", len(HEADER) if whole else self._index_start)
+        self._stream.seek(state["digested"])
+        for chunk in iter(lambda: self._stream.read(CHUNK), b""):
+            _extend_digest(state, chunk, state["digested"])
+            step(len(chunk))
+        return int(state["digest"])
+
+
+def _parse_index(data):
+    # type: (bytes) -> Tuple[List[bytes], List[bytes], int]
+    """Return the complete keys and records of a piece of the index, and their bytes."""
+    names, records, at, size, number = [], [], 0, len(data), KEY_LENGTH.unpack_from
+    try:
+        while True:
+            middle = at + 2 + number(data, at)[0]
+            end = middle + 3 + 28 * number(data, middle + 1)[0]
+            if end > size:
+                break
+            names.append(data[at + 2 : middle])
+            records.append(data[middle:end])
+            at = end
+    except struct.error:  # the piece ends here
+        pass
+    return names, records, at
+
+
+def _overlap(records, firsts, lasts):
+    # type: (List[bytes], Tuple[int, ...], Tuple[int, ...]) -> bool
+    start = 0
+    for record in records:
+        end = start + len(record) // ENTRY.size
+        if any(map(operator.le, firsts[start + 1 : end], lasts[start : end - 1])):
+            return True
+        start = end
+    return False
+
+
+def _extend_digest(state, data, offset):
+    # type: (Dict[str, Any], bytes, int) -> None
+    """Add the part of some bytes that continues the digest."""
+    known = state.get("digested", len(HEADER)) - offset
+    if 0 <= known < len(data):
+        digest = zlib.crc32(data[known:], state.get("digest", DIGEST_OF_HEADER)) & 0xFFFFFFFF
+        state.update(digest=digest, digested=offset + len(data))

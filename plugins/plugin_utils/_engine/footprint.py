@@ -45,7 +45,7 @@ def _package(facts: Facts) -> Iterator[str]:
 def _storage(facts: Facts, node: Facts, shards: Facts, guard: str) -> Iterator[str]:
     if facts.get("influxdb_uses_snapshot"):
         yield "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots"
-        yield "Starts a detached recorder that copies clients' writes until the verification ends, for at most 24 hours"
+        yield "Starts a detached process that lists the data files when the server accepts connections again, and then ends"
     indexes = {
         (node.get("settings") or {}).get("index_version"),
         *(one.get("index") for one in shards.get("shards", ())),

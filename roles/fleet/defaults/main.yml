@@ -20,6 +20,8 @@ fleet_cache_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/dbfleet"
 fleet_instance: ""
 fleet_state_dir: /var/lib/dbfleet
 fleet_verify_level: points
+fleet_workers: 0
+fleet_bandwidth: 0
 fleet_swap_timeout: 3600
 fleet_reconnect_timeout: 300
 fleet_break_lock: false

@@ -107,6 +107,14 @@ argument_specs:
         type: str
         choices: [metadata, series, points]
         default: points
+      fleet_workers:
+        description: The most cores of a node that the check, verification and transfer of InfluxDB's data use. V(0) is the idle ones, up to eight.
+        type: int
+        default: 0
+      fleet_bandwidth:
+        description: The most MB per second that the check and verification read from a node's TSM files, and that a transfer sends. V(0) is no limit.
+        type: float
+        default: 0
       fleet_swap_timeout:
         description: Seconds to wait for a node's version swap. The swap continues on the node after a timeout.
         type: int

@@ -12,6 +12,9 @@
     password: "{{ influxdb_admin_password or omit }}"
     timeout: "{{ influxdb_timeout }}"
     level: "{{ fleet_verify_level }}"
+    workers: "{{ fleet_workers }}"
+    bandwidth: "{{ fleet_bandwidth }}"
+    checkpoint: "{{ fleet_cache_dir }}/checkpoints"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
     # What an earlier attempt found unserved must not fail this one again.
     query_all: "{{ influxdb_subject.state.unproved | length > 0 or 'data-missing' in fleet_accept }}"

@@ -13,6 +13,9 @@
     password: "{{ influxdb_admin_password or omit }}"
     timeout: "{{ influxdb_timeout }}"
     level: "{{ fleet_verify_level }}"
+    workers: "{{ fleet_workers }}"
+    bandwidth: "{{ fleet_bandwidth }}"
+    checkpoint: "{{ fleet_cache_dir }}/checkpoints"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_verified
 

@@ -30,7 +30,7 @@ TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
         (TSI, "/etc/default/influxdb.dbfleet"),
         ({"fleet_packages": {"old": {}}}, "Rebuilds"),
         ({"fleet_config": {"diff": "-x"}}, "Edits /etc/own.conf"),
-        ({"influxdb_uses_snapshot": True}, "recorder"),
+        ({"influxdb_uses_snapshot": True}, "lists the data files"),
         ({"__fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
         ({"fleet_role": "cloudant_to_new_cluster"}, "validate_doc_update"),
     ],

@@ -1,0 +1,165 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Captures the files of a server at the moment when it begins to accept connections after a snapshot.
+
+The verification compares the snapshot with this capture. Neither changes afterwards, so compactions and clients cannot disturb it.
+A background process waits for that moment, writes to the snapshot's activity directory, and ends:
+
+    opened.json   the time before which no client acted, the WAL sizes then, and by shard the TSM files that are still the snapshot's
+    meta.db       the metadata then
+    data/, wal/   the other TSM files, the tombstones and the WAL
+    lock          held while the process runs
+    complete      the server never accepted connections
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+import socket
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir, replace, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, mirror
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import (
+    VERDICTS,
+    Snapshot,
+    is_same_file,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import ATTEMPTS, names, unless_removed
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PORT_PAUSE = 0.02
+CLOCK_SLACK = 0.012
+"""Seconds by which a file's modification time may lag behind the clock."""
+LIFETIME = 24 * 3600
+
+
+def watch(snapshot, address):
+    # type: (Snapshot, Tuple[str, int]) -> None
+    """Start the process for a server that is about to listen at an address."""
+
+    def work():
+        # type: () -> None
+        _release_inherited_files()
+        lock = Lock(os.path.join(snapshot.activity, "lock"))
+        while not lock.take({"pid": os.getpid()}):  # a reader holds it for a moment
+            time.sleep(PORT_PAUSE)
+        _wait_and_capture(snapshot, address)
+
+    detach(work, os.path.join(snapshot.activity, "log"))
+
+
+def _release_inherited_files():
+    # type: () -> None
+    """The swap's lock is among them. They are redirected, not closed, because inherited file objects may still close them later."""
+    nothing = os.open(os.devnull, os.O_RDONLY)
+    for descriptor in [int(name) for name in os.listdir("/proc/self/fd")]:
+        if descriptor > 2:
+            os.dup2(nothing, descriptor)
+
+
+def _accepts_connections(address):
+    # type: (Tuple[str, int]) -> bool
+    try:
+        socket.create_connection(address, 1).close()
+    except EnvironmentError:
+        return False
+    return True
+
+
+def _wait_and_capture(snapshot, address):
+    # type: (Snapshot, Tuple[str, int]) -> None
+    """A later attempt renames the backup directory and may create another snapshot at the same path."""
+    identity, successor = os.stat(snapshot.activity).st_ino, Snapshot(snapshot.backup_dir, snapshot.number + 1).manifest_path
+    opened, metadata = snapshot.manifest["taken"], _read(os.path.join(snapshot.dirs["meta"], "meta.db"))
+    while time.time() < snapshot.manifest["taken"] + LIFETIME:
+        own = status(snapshot.activity, True)
+        if not own or own.st_ino != identity or any(os.path.exists(os.path.join(snapshot.backup_dir, name)) for name in VERDICTS):
+            return
+        if os.path.exists(successor):
+            replace(os.path.join(snapshot.activity, "complete"), b"")
+            return
+        now, current = time.time(), _read(os.path.join(os_path(snapshot.manifest["dirs"]["meta"]), "meta.db"))
+        if _accepts_connections(address):
+            if metadata:
+                replace(os.path.join(snapshot.activity, "meta.db"), metadata)
+            capture(snapshot, opened)
+            return
+        opened, metadata = now - CLOCK_SLACK, current
+        time.sleep(PORT_PAUSE)
+
+
+def _read(path):
+    # type: (str) -> bytes
+    with unless_removed(), io.open(path, "rb") as stream:
+        return stream.read()
+    return b""
+
+
+def capture(snapshot, opened):
+    # type: (Snapshot, float) -> None
+    """Shards with several files come first, because the server starts to flush and compact them within a second.
+
+    A shard that cannot be captured, for lack of disk space, is compared with its live files instead.
+    """
+    record = {"time": opened, "wal": {}, "shards": {}}  # type: Dict[str, Any]
+    for shard in sorted(snapshot.manifest["shards"], key=lambda one: -len(snapshot.manifest["shards"][one])):
+        if not integrity.is_internal(shard):
+            try:
+                record["wal"][shard] = _capture_wal(snapshot, os_path(shard), opened)
+                record["shards"][shard] = _capture_data(snapshot, os_path(shard))
+            except (FleetError, EnvironmentError) as error:
+                print(error)
+    write_json(os.path.join(snapshot.activity, "opened.json"), record)
+
+
+def _capture_wal(snapshot, shard, opened):
+    # type: (Snapshot, str, float) -> Dict[str, int]
+    """Return the bytes of each segment that no client wrote."""
+    directory, offsets = os.path.join(os_path(snapshot.manifest["dirs"]["wal"]), shard), {}
+    for name in names(directory, wal.SUFFIX):
+        with unless_removed():
+            info = os.stat(os.path.join(directory, name))
+            _save(os.path.join(directory, name), os.path.join(snapshot.activity, "wal", shard), info)
+            offsets[name] = info.st_size if info.st_mtime < opened else snapshot.files(shard).get(name, {}).get("size", 0)
+    return offsets
+
+
+def _capture_data(snapshot, shard):
+    # type: (Snapshot, str) -> List[str]
+    """Return the TSM files that need no copy. A compaction may replace files meanwhile, so repeat until the listing is stable."""
+    directory, target = os.path.join(os_path(snapshot.manifest["dirs"]["data"]), shard), os.path.join(snapshot.activity, "data", shard)
+    for _attempt in range(ATTEMPTS):
+        found, kept = names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)), []
+        with unless_removed():
+            for name in found:
+                info = os.stat(os.path.join(directory, name))
+                if name.endswith(tsm_file.SUFFIX) and is_same_file(info, snapshot.files(shard).get(name, {})):
+                    kept.append(name)
+                else:
+                    _save(os.path.join(directory, name), target, info)
+            if found == names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)):
+                return kept
+        remove_entry(target)
+    raise FleetError("The files in {0} keep changing".format(directory))
+
+
+def _save(path, directory, info):
+    # type: (str, str, os.stat_result) -> None
+    if info.st_size:
+        make_dir(directory)
+        mirror.link_or_copy(path, os.path.join(directory, os.path.basename(path)), info)

@@ -1,0 +1,84 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The few keys of a shard that show all its names: one for each series, and one for each field and type of each measurement."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor
+
+try:
+    from typing import Any, Dict, Iterator, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+REMEMBERED = 200000
+"""Names that are kept in memory at most. Forgetting one only adds a key."""
+WAL_TYPES = {b"\1": b"\0", b"\2": b"\1", b"\3": b"\2", b"\4": b"\3", b"\5": b"\4"}
+"""The types of the WAL in the numbering of TSM files."""
+
+
+class Outline(Shard):
+    """A column here may lack parts, so it may show a value that a later part overrides.
+
+    logged: the values in the WAL. mixed: the pairs of measurement and field that the columns so far have in two types.
+    """
+
+    def __init__(self, dirs, path):
+        # type: (Dict[str, str], str) -> None
+        super(Outline, self).__init__(dirs, path)
+        self.logged = 0
+        self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
+        self._types = {}  # type: Dict[int, bytes]
+        self._logged_series = {}  # type: Dict[int, Set[bytes]]
+        self._logged_fields = {}  # type: Dict[bytes, Set[bytes]]
+
+    def _add_operation(self, key, operation):
+        # type: (bytes, bytes) -> None
+        series, _separator, field = key.partition(keys.SEPARATOR)
+        self.logged += wal.HEADER.unpack_from(operation)[1]
+        fields, name = self._logged_series.get(hash(series)), field + operation[:1]
+        if fields is not None and name in fields:
+            return
+        self._log.add(key, operation)
+        if len(self._logged_series) > REMEMBERED or operation[:1] not in WAL_TYPES:  # after a delete, any write may be the only one left
+            self._logged_series, self._logged_fields = {}, {}
+        if operation[:1] in WAL_TYPES:
+            measurement = keys.measurement_of(series)
+            fields = self._logged_series[hash(series)] = self._logged_fields.setdefault(measurement, set())
+            if name not in fields:
+                fields.add(name)
+                self._note_type(measurement, field, WAL_TYPES[operation[:1]])
+
+    def _note_type(self, measurement, field, kind):
+        # type: (bytes, bytes, bytes) -> None
+        if self._types.setdefault(hash((measurement, field)), kind) != kind:
+            self.mixed.add((measurement, field))
+
+    def _parts(self, source):
+        # type: (Any) -> Iterator[Tuple[bytes, Any]]
+        """A key with tombstones may have no value left, so it does not stand for its series or field."""
+        deleted = None if self._deleted[source.name].is_empty() else Cursor(self._deleted[source.name].items())
+        prefix, length, measurement, has_series = b"\0\0\0\0", 0, b"", False
+        seen = set()  # type: Set[bytes]
+        for names, records, _position in source.batches():
+            for key, record in zip(names, records):
+                if not key.startswith(prefix):
+                    series = key.partition(keys.SEPARATOR)[0]
+                    prefix, length, has_series, current = series + keys.SEPARATOR, len(series) + 4, False, keys.measurement_of(series)
+                    measurement, seen = current, seen if current == measurement else set()
+                name = key[length:] + record[:1]
+                if name not in seen:
+                    self._note_type(measurement, name[:-1], name[-1:])
+                elif has_series:
+                    continue
+                tombstones = deleted.get(key, b"") if deleted else b""
+                if not tombstones:
+                    has_series = True
+                    seen.add(name)
+                yield key, (source, record[3:], tombstones)
