@@ -31,9 +31,8 @@ options:
     type: bool
     default: true
   timeout:
-    description: Seconds after which C(influxd-ctl) is ended. All data goes through this host, which takes hours where there is much.
+    description: Seconds in total after which C(influxd-ctl) is ended. By default it is ended only after a day without transferring data.
     type: int
-    default: 86400
 notes:
   - Meta nodes that ask for a password (C(auth-enabled) of C([meta])) are refused. C(influxd-ctl) takes it on its command line only, where
     every user of the host can read it. The message has the command to run by hand, where you accept that.

@@ -64,9 +64,8 @@ options:
     description: The server's data directory. If set, precreated shards that have no directory yet may be absent from the backup.
     type: path
   timeout:
-    description: Timeout in seconds for each run of influxd.
+    description: Timeout in seconds for each run of influxd. By default a run is ended only after an hour without transferring data.
     type: int
-    default: 3600
   verify_only:
     description: Only verify the backup in O(dest). Writes nothing, not even F(verified.json).
     type: bool
@@ -160,7 +159,7 @@ ARGUMENTS = {
     "databases": {"type": "list", "elements": "str", "default": []},
     "shards": {"type": "list", "elements": "dict", "default": []},
     "data_dir": {"type": "path"},
-    "timeout": {"type": "int", "default": 3600},
+    "timeout": {"type": "int"},
     "verify_only": {"type": "bool", "default": False},
 }
 

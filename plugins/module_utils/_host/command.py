@@ -9,16 +9,25 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import contextlib
 import os
 import subprocess
+import threading
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import SAMPLE_PAUSE, io_mebibytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Result = collections.namedtuple("Result", ["rc", "out", "err"])
 """rc: exit code, 127 if the binary does not exist; out, err: text."""
+
+TIMED_OUT = 124
+"""The exit code of timeout(1)."""
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROXIES = [spelling(name + "_proxy") for name in ("http", "https", "ftp", "all", "no") for spelling in (str.lower, str.upper)]
@@ -30,11 +39,12 @@ def run_with_proxies(argv):
     return run_command(argv, {name: os.environ[name] for name in PROXIES if name in os.environ})
 
 
-def run_command(argv, environ=None, data=None, account=None):
-    # type: (List[str], Optional[Dict[str, str]], Optional[str], Any) -> Result
+def run_command(argv, environ=None, data=None, account=None, stall_timeout=None):
+    # type: (List[str], Optional[Dict[str, str]], Optional[str], Any, Optional[float]) -> Result
     """Run argv without a shell, in the C locale, with a clean environment plus environ. data is its standard input.
 
     The caller's INFLUXDB_* variables would otherwise change the defaults that influxd prints. account is the Account to run as.
+    After stall_timeout seconds without I/O, the command is terminated and the exit code is TIMED_OUT.
     """
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": os.path.expanduser("~"), "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})
@@ -50,7 +60,31 @@ def run_command(argv, environ=None, data=None, account=None):
                 close_fds=True,
                 preexec_fn=account.switch if account else None,
             )
-            out, err = process.communicate(None if data is None else data.encode("utf-8"))
+            with _watchdog(process, stall_timeout) as stalled:
+                out, err = process.communicate(None if data is None else data.encode("utf-8"))
     except OSError as error:
         return Result(127, "", "{0}: {1}".format(argv[0], error.strerror))
-    return Result(process.returncode, out.decode("utf-8", "replace"), err.decode("utf-8", "replace"))
+    return Result(TIMED_OUT if stalled.is_set() else process.returncode, out.decode("utf-8", "replace"), err.decode("utf-8", "replace"))
+
+
+@contextlib.contextmanager
+def _watchdog(process, stall_timeout):
+    # type: (Any, Optional[float]) -> Iterator[threading.Event]
+    """Yield an event that is set if the process was terminated for lack of progress."""
+    stalled, done = threading.Event(), threading.Event()
+
+    def watch(deadline):
+        # type: (Deadline) -> None
+        while not done.wait(min(SAMPLE_PAUSE, deadline.seconds / 3)):
+            deadline.observe(io_mebibytes(process.pid))
+            if not deadline.left():
+                stalled.set()
+                process.terminate()
+                return
+
+    if stall_timeout is not None:
+        threading.Thread(target=watch, args=(Deadline(stall_timeout, time.time),)).start()
+    try:
+        yield stalled
+    finally:
+        done.set()

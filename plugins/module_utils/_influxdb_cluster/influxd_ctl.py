@@ -25,6 +25,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
+STALL_TIMEOUT = 86400
 OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
 """Matches an option in the help of a Go program."""
 
@@ -34,7 +35,7 @@ def arguments(**options):
     """Return the arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
     common = connection.arguments(8091)
     shared = {name: common[name] for name in ("host", "port", "ssl", "validate_certs")}
-    shared.update(program=PROGRAM, timeout={"type": "int", "default": 86400})
+    shared.update(program=PROGRAM, timeout={"type": "int"})
     return dict(shared, **options)
 
 
@@ -93,4 +94,4 @@ class InfluxdCtl(object):
     def run(self, path, expected, remedy):
         # type: (str, str, str) -> Any
         """Run the command. The caller must verify its effect."""
-        return execute(self._program + self._command + [path], self._timeout, self._run_command, expected, remedy)
+        return execute(self._program + self._command + [path], self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT)

@@ -24,6 +24,7 @@ import zlib
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import TIMED_OUT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
@@ -108,13 +109,18 @@ def commands(params):
     return [common + rest] + [common + ["-database", os_path(name)] + rest for name in databases]
 
 
-def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY):
-    # type: (List[str], int, Callable[[List[str]], Any], str, str) -> Any
-    """Run a command with a timeout: 1.5 and later retry for four minutes, and a hung server blocks any version indefinitely."""
-    result = run_command(["timeout", "-k", "10", str(timeout)] + argv)
+def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY, stall_timeout=3600):
+    # type: (List[str], Optional[int], Callable[..., Any], str, str, int) -> Any
+    """Run a command with a timeout: 1.5 and later retry for four minutes, and a hung server blocks any version indefinitely.
+
+    timeout limits the total time. If it is None, stall_timeout limits the time without I/O, and timeout(1) only passes the signal on.
+    """
+    command = ["timeout", "-k", "10", str(timeout or 0)] + argv
+    result = run_command(command, stall_timeout=stall_timeout) if timeout is None else run_command(command)
     if result.rc == 0:
         return result
-    reason = "timed out after {0} seconds".format(timeout) if result.rc == 124 else "exit code {0}".format(result.rc)
+    waited = "{0} seconds without progress".format(stall_timeout) if timeout is None else "{0} seconds".format(timeout)
+    reason = "timed out after " + waited if result.rc == TIMED_OUT else "exit code {0}".format(result.rc)
     raise FleetError("{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result)), expected, remedy)
 
 
