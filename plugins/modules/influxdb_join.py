@@ -125,7 +125,7 @@ options:
             description: PEM file with the server's own certificate.
             type: path
           timeout:
-            description: Seconds to wait for the start.
+            description: Seconds that the start may make no progress, as in M(dbfleet.upgrade.node_swap).
             type: float
             default: 600
       rollback_ready:

@@ -78,7 +78,7 @@ options:
     type: int
     default: 0
   ready_timeout:
-    description: Seconds within which the trial server must start.
+    description: Seconds that the trial server's start may make no progress, as in M(dbfleet.upgrade.node_swap).
     type: int
     default: 600
   accept_damage:

@@ -48,7 +48,7 @@ class Host:
     """After a kill it reboots, which starts whichever product is installed. Each start checks that the files are that product's."""
 
     name = "join-test"
-    hold = release = unmask = reload = extend_start_timeout = reset_start_timeout = brought = run = nothing
+    hold = release = unmask = reload = extend_start_timeout = reset_start_timeout = pids = brought = run = nothing
 
     def __init__(self, root):
         self.root, self.countdown = root, None

@@ -15,10 +15,10 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text, user_name
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text, units, user_name
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -92,6 +92,12 @@ class Systemd(object):
         shown = self._run(["systemctl", "show", "-p", "ActiveState", "-p", "SubState", "-p", "MainPID", self.name])
         return systemd_state(dict(line.partition("=")[::2] for line in shown.out.splitlines()))
 
+    def pids(self, since):
+        # type: (float) -> List[int]
+        """Return the processes in the unit's control group."""
+        unit = self._run(["systemctl", "show", "-p", "Id", self.name]).out.strip().partition("=")[2]
+        return [pid for pid in activity.all_pids() if unit in units(pid)]
+
     def daemon_exited(self, since):
         # type: (float) -> bool
         """Return whether the unit's PID file, written since that time, names a process that is gone.
@@ -152,10 +158,10 @@ class Systemd(object):
         may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), user_name(info.st_uid))
         return [] if may_run else [program.group(1)]
 
-    def extend_start_timeout(self, seconds):
-        # type: (float) -> None
-        """Extend the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a slow start."""
-        _write_drop_in(self._drop_ins, PATIENCE, START_LIMIT.format(seconds))
+    def extend_start_timeout(self):
+        # type: () -> None
+        """Disable the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a start that makes progress."""
+        _write_drop_in(self._drop_ins, PATIENCE, START_LIMIT.format(0))  # "infinity" needs systemd 229
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
@@ -265,6 +271,11 @@ class Sysv(object):
         # type: () -> State
         return sysv_state(self._run(["service", self.name, "status"]))
 
+    def pids(self, since):
+        # type: (float) -> List[int]
+        """Return the processes of a start at that time."""
+        return activity.launched_since(since)
+
     def enabled(self):
         # type: () -> Optional[bool]
         """Not tracked: packages register a script only if it is missing, so there is nothing to undo."""
@@ -282,8 +293,8 @@ class Sysv(object):
         # type: () -> None
         """What a script starts is not known."""
 
-    def extend_start_timeout(self, seconds):
-        # type: (float) -> None
+    def extend_start_timeout(self):
+        # type: () -> None
         """Init scripts have no start timeout."""
 
     def reset_start_timeout(self, took):

@@ -175,9 +175,9 @@ def own_certificate(path):
     return ssl.PEM_cert_to_DER_cert(found.group(0))
 
 
-def wait_ready(probe, clock, sleep, failing):
-    # type: (Probe, Callable[[], float], Callable[[float], Any], Callable[[], str]) -> None
-    """Poll until the probe passes. failing() returns a reason to give up early, or "".
+def wait_ready(probe, clock, sleep, failing, advanced):
+    # type: (Probe, Callable[[], float], Callable[[float], Any], Callable[[], str], Callable[[], bool]) -> None
+    """Poll until the probe passes. failing() returns a reason to give up early, or "". The timeout restarts if advanced() is true.
 
     The probe runs once more before giving up, so a slow or restarted service that responds is ready.
     """
@@ -190,8 +190,12 @@ def wait_ready(probe, clock, sleep, failing):
         if reason:
             raise FleetError("{0}: {1}".format(_not_ready(probe), reason))
         reason = failing()
+        if advanced():
+            deadline = clock() + probe.timeout
         if not reason and clock() >= deadline:
-            reason = "not ready after {0:.0f} seconds, last response from {1}: {2}".format(probe.timeout, probe.url, describe(response))
+            reason = "not ready after {0:.0f} seconds without progress, last response from {1}: {2}".format(
+                probe.timeout, probe.url, describe(response)
+            )
         if not reason:
             sleep(POLL_PAUSE)
 

@@ -374,7 +374,7 @@ class Conversion(object):
     def _start(self):
         # type: () -> None
         service = self._node.service
-        service.extend_start_timeout(self._probe().timeout)
+        service.extend_start_timeout()
         service.reload()
         starting = Starting(self._node, None if service.state().running else service.start())
         try:

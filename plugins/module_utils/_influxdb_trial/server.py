@@ -19,6 +19,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import StartProgress
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
@@ -115,14 +116,17 @@ class Server(object):
     def wait(self):
         # type: () -> Dict[str, Any]
         """Wait until the server is up. Return its url and startup_seconds."""
-        address, line = None, ""
+        address, line, timeout = None, "", self._params["ready_timeout"]
+        progress, deadline = StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic), self._started + timeout
         with io.open(self._log, "rb") as log:
             while not (address and rehearsal.IS_UP.search(line)):
                 more = native(log.readline().decode("utf-8", "replace"))
                 line = more if line.endswith("\n") else line + more
                 address = rehearsal.HTTP_ADDRESS.search(line) or address
-                if monotonic() - self._started > self._params["ready_timeout"]:
-                    raise FleetError("The trial server did not start within {0} seconds".format(self._params["ready_timeout"]))
+                if progress.advanced():
+                    deadline = monotonic() + timeout
+                if monotonic() > deadline:
+                    raise FleetError("The trial server did not start: it made no progress for {0} seconds".format(timeout))
                 if not more:
                     self.ensure_running(0)
                     time.sleep(rehearsal.PAUSE)

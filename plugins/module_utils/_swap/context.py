@@ -12,6 +12,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import StartProgress
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -259,13 +260,25 @@ class Starting(object):
         self._states = []  # type: List[State]
         self._exited = False
 
-    def wait(self, probe, answered):
-        # type: (Probe, Callable[[], None]) -> None
+    def wait(self, probe, answered, on_progress=lambda: None):
+        # type: (Probe, Callable[[], None], Callable[[], None]) -> None
         """Wait until the probe passes, then call answered()."""
+        progress = StartProgress(lambda: self._node.service.pids(self._since), self._since, probe.timeout, self._node.clock)
+
+        def advanced():
+            # type: () -> bool
+            found = progress.advanced()
+            if found:
+                on_progress()
+            return found
+
         try:
-            wait_ready(probe, self._node.clock, self._node.sleep, self._failing)
+            wait_ready(probe, self._node.clock, self._node.sleep, self._failing, advanced)
         except FleetError as error:
-            raise FleetError(str(error).rstrip("."), log_tail=self._last_lines())
+            lines = self._last_lines()
+            if self._node.service.state().starting:
+                self._node.service.stop()  # its start script would wait forever, and block the next start
+            raise FleetError(str(error).rstrip("."), log_tail=lines)
         self._took = self._node.clock() - self._begun
         answered()
 
@@ -304,7 +317,6 @@ class Starting(object):
         # Seen twice, because a daemon may write its PID file again after it forks.
         seen, self._exited = self._exited, state.starting and self._node.service.daemon_exited(self._since)
         if seen and self._exited:
-            self._node.service.stop()  # its start script would wait forever, and block the next start
             return "the server process exited during startup"
         self._states.append(state if code == 0 else state._replace(running=True, failed=False))
         return failure(self._states)

@@ -177,7 +177,7 @@ class Forward(object):
         if self.request.stop_first:
             self.node.service.release()
         self.journal.attempt(self.copies.mark_started)
-        self.node.service.extend_start_timeout(self.node.probe.timeout)
+        self.node.service.extend_start_timeout()
         self.node.service.reload()
         self.node.service.require_programs()
         return True
@@ -228,7 +228,7 @@ class Forward(object):
     def ready(self):
         # type: () -> None
         waiting = self.starting or Starting(self.node, None)
-        waiting.wait(self.node.probe, self._served)
+        waiting.wait(self.node.probe, self._served, self.journal.advanced)
 
     def stay(self):
         # type: () -> None

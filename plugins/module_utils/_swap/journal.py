@@ -56,7 +56,7 @@ class Journal(object):
         begun = self._clock()
         self.record["steps"].append(entry)
         self.record["step"] = name
-        self.save()
+        self.advanced()
         try:
             entry["status"] = "skipped" if action() is False else "ok"
         except Exception:
@@ -65,6 +65,12 @@ class Journal(object):
         finally:
             entry["seconds"] = round(self._clock() - begun, 4)
         self.record["changed"] = self.record["changed"] or (entry["status"] == "ok" and name not in READ_ONLY_STEPS)
+
+    def advanced(self):
+        # type: () -> None
+        """Record a sign of progress for the controller."""
+        self.record["progress"] = self.record.get("progress", 0) + 1
+        self.save()
 
     def save(self):
         # type: () -> None

@@ -199,7 +199,7 @@ class Rollback(object):
             self.reload()
             if not self.node.service.state().running:
                 starting = self.context.start()
-                starting.wait(self.node.probe, self.journal.came_up)
+                starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
                 starting.stay()
             self.node.service.reset_start_timeout(0.0)
         raise error
@@ -223,7 +223,7 @@ class Rollback(object):
         # type: () -> Optional[bool]
         if self.request.stop_first:  # a killed installation may have left it held
             self.node.service.release()
-        self.node.service.extend_start_timeout(self.node.old_probe.timeout)
+        self.node.service.extend_start_timeout()
         self.node.service.reload()
         if not self.untouched:
             self.node.service.require_programs()
@@ -249,7 +249,7 @@ class Rollback(object):
 
     def ready(self):
         # type: () -> None
-        (self.starting or Starting(self.node, None)).wait(self.node.old_probe, self._serves_again)
+        (self.starting or Starting(self.node, None)).wait(self.node.old_probe, self._serves_again, self.journal.advanced)
 
     def _serves_again(self):
         # type: () -> None

@@ -151,8 +151,8 @@ def test_a_slow_start_raises_the_timeout_permanently(tmpdir, kind, allowed, took
     shown = Result(0, "Type={0}\nTimeoutStartUSec={1}\n".format(kind, allowed), "")
     programs = Programs({"systemctl show -p Type -p TimeoutStartUSec influxdb": shown})
     patient = Systemd("influxdb", programs.launch, programs.finish, programs.run, str(tmpdir))
-    patient.extend_start_timeout(600)
-    assert "=600" in tmpdir.join("run/systemd/system/influxdb.service.d/dbfleet-start.conf").read()
+    patient.extend_start_timeout()
+    assert "TimeoutStartSec=0\n" in tmpdir.join("run/systemd/system/influxdb.service.d/dbfleet-start.conf").read()
     path = patient.reset_start_timeout(took)
     assert tmpdir.join("run/systemd/system/influxdb.service.d").listdir() == []
     folder = tmpdir.join("etc/systemd/system/influxdb.service.d")

@@ -237,8 +237,8 @@ class Script(object):
 REFUSED, GOOD = ProbeResult(0, "", "refused"), ProbeResult(204, "1.4.3", "")
 
 
-def wait(script, failing=lambda: ""):
-    wait_ready(script, lambda: script.time, script.sleep, failing)
+def wait(script, failing=lambda: "", advanced=lambda: False):
+    wait_ready(script, lambda: script.time, script.sleep, failing, advanced)
 
 
 def test_waits_as_long_as_needed_and_no_longer():
@@ -253,6 +253,13 @@ def test_gives_up_in_time_with_the_last_response():
         wait(script)
     assert "not ready after 10 seconds" in str(caught.value) and "status 503, version 1.4.3" in str(caught.value)
     assert script.time == pytest.approx(10.0, abs=0.1)
+
+
+def test_the_timeout_counts_from_the_last_progress():
+    script = Script(REFUSED)
+    with pytest.raises(FleetError):
+        wait(script, advanced=lambda: script.time < 100)
+    assert script.time == pytest.approx(110.0, abs=0.1)
 
 
 def test_a_failed_service_ends_the_wait_early():

@@ -9,6 +9,7 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
@@ -52,6 +53,9 @@ class Slow(object):
     def passes(self, answer):
         return answer.status == 204
 
+    def pids(self, _since):
+        return []
+
     def position(self):
         return 0
 
@@ -71,3 +75,32 @@ def test_a_start_that_fails_is_reported_when_it_has_ended(code, words):
     with pytest.raises(FleetError) as caught:
         Starting(node, node).wait(node, lambda: None)
     assert words in str(caught.value) and 3.0 <= node.time < 5.0
+
+
+class Loading(Slow):
+    """A forking unit whose start script blocks until the server responds."""
+
+    stopped = False
+
+    def state(self):
+        return State(True, False, False, 0, True)
+
+    def daemon_exited(self, _since):
+        return False
+
+    def stop(self):
+        self.stopped = True
+
+
+def test_a_start_that_makes_progress_outlasts_the_timeout(monkeypatch):
+    node, signs = Loading(up=200.0, ended=200.0), []
+    monkeypatch.setattr(activity.StartProgress, "advanced", lambda _self: int(node.time) % 50 == 0)
+    Starting(node, node).wait(node, lambda: None, lambda: signs.append(node.time))
+    assert signs[-1] > 150 and not node.stopped
+
+
+def test_a_blocked_start_is_stopped_after_the_timeout():
+    node = Loading(up=1000.0, ended=1000.0)
+    with pytest.raises(FleetError, match="60 seconds without progress"):
+        Starting(node, node).wait(node, lambda: None)
+    assert node.stopped and node.time < 61

@@ -167,7 +167,10 @@ class Host(object):
     def files(self):
         return self.service_files
 
-    def extend_start_timeout(self, _seconds):
+    def pids(self, _since):
+        return []
+
+    def extend_start_timeout(self):
         self.patient = True
 
     def reset_start_timeout(self, took):
