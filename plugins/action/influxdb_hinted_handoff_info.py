@@ -2,13 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module within the process of its task where it can."""
+"""Runs the module within the process of its task where it can, and prints the size of the queues while it waits."""
 
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_hinted_handoff_info
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import Answer, ProgressAction
 
 
-class ActionModule(ApiAction):
+class ActionModule(ProgressAction):
     module = influxdb_hinted_handoff_info
+    what = "hinted handoff"
+
+    def words(self, progress: Answer) -> str:
+        return str(progress.get("error") or f"{progress['bytes']:,} bytes queued")

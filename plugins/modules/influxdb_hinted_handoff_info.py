@@ -17,8 +17,8 @@ description:
   - While a data node is down, the others queue its writes. Until the queues drain, its query results lack those points, and stopping
     another node can make them unavailable.
   - Runs C(SHOW STATS) on every data node.
-  - The queues are drained if consecutive polls find all of them empty and no point was queued in between. Otherwise the module returns at
-    once with RV(drained) false.
+  - The queues are drained if consecutive polls find all of them empty and no point was queued in between. Otherwise the module returns
+    RV(drained) false, at once or after O(stall_timeout).
   - A queue whose writes were all sent shows its bytes until it is purged, once a minute (C(purge-interval) of C([hinted-handoff])).
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
@@ -57,6 +57,13 @@ options:
       - The polls should span C(write-timeout) in C([cluster]), 10 seconds by default, after which a write is queued.
     type: float
     default: 5.0
+  stall_timeout:
+    description:
+      - Wait for the queues to drain, until their size has not reached a new minimum for this many seconds.
+      - Failed queries are retried meanwhile.
+      - V(0) does not wait.
+    type: int
+    default: 0
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info
 """
@@ -69,13 +76,12 @@ EXAMPLES = r"""
       - host: data2.example.com
       - host: data3.example.com
     node_id: 5
+    stall_timeout: 600
     username: admin
     password: "{{ influxdb_admin_password }}"
   delegate_to: localhost
   register: influxdb_handoff
-  until: influxdb_handoff is success and influxdb_handoff.drained
-  retries: 60
-  delay: 10
+  failed_when: not influxdb_handoff.drained | default(false)
 """
 
 RETURN = r"""
@@ -122,10 +128,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import (
     read_hinted_handoff,
+    wait_until_drained,
 )
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -136,13 +143,17 @@ SPEC = {
         node_id={"type": "int"},
         looks={"type": "int", "default": 3},
         interval={"type": "float", "default": 5.0},
+        stall_timeout={"type": "int", "default": 0},
     )
 }
 
 
-def answer(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return dict(read_hinted_handoff(params, connect, time.sleep), changed=False)
+def answer(params, _check_mode, report=lambda _progress: None):
+    # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
+    found = wait_until_drained(
+        lambda: read_hinted_handoff(params, connect, time.sleep), params["stall_timeout"], time.time, time.sleep, report
+    )
+    return dict(found, changed=False)
 
 
 def main():

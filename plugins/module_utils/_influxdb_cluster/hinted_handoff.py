@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 
 try:
@@ -21,6 +22,25 @@ except ImportError:  # Python 2.7 on the node has no typing
 QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
 DRAIN_POLLS, DRAIN_PAUSE = 45, 2.0
 """A queue shows its bytes until it is purged, once a minute."""
+WAIT_PAUSE = 5.0
+
+
+def wait_until_drained(read, stall_timeout, clock, sleep, report):
+    # type: (Callable[[], Found], float, Callable[[], float], Callable[[float], Any], Callable[[Found], Any]) -> Found
+    """Repeat read() until the queues are drained or have stopped shrinking. Return its last result, or raise its last error."""
+    deadline = Deadline(stall_timeout, clock)
+    while True:
+        try:
+            found = read()
+            deadline.observe(-found["bytes"])
+            if found["drained"] or not deadline.left():
+                return found
+        except FleetError as error:
+            if not deadline.left():
+                raise
+            found = {"error": str(error)}
+        report(found)
+        sleep(min(WAIT_PAUSE, deadline.left()))
 
 
 def read_hinted_handoff(params, connect, sleep):

@@ -1,5 +1,5 @@
 ---
-# Registers __influxdb_enterprise_handoff, also on failure. Retries while queues drain in a healthy cluster, or until the queues for
+# Registers __influxdb_enterprise_handoff, also on failure. Waits while queues drain in a healthy cluster, or until the queues for
 # the member id in influxdb_enterprise_awaited are empty.
 - name: Query the hinted handoff queues
   dbfleet.upgrade.influxdb_hinted_handoff_info:
@@ -12,13 +12,11 @@
     timeout: "{{ influxdb_enterprise_timeout }}"
     node_id: "{{ influxdb_enterprise_awaited | default(omit) }}"
     looks: "{{ 1 if influxdb_enterprise_awaited is undefined else omit }}"
+    stall_timeout: "{{ 0 if 'data' not in influxdb_enterprise_members | map(attribute='kind')
+      else influxdb_enterprise_handoff_limit if influxdb_enterprise_awaited is defined
+      else influxdb_enterprise_settle_limit if {} | dbfleet.upgrade.influxdb_enterprise('is_draining', __influxdb_enterprise_cluster) else 0 }}"
   register: __influxdb_enterprise_handoff
   failed_when: false
-  until: __influxdb_enterprise_handoff.drained | default(false) or (influxdb_enterprise_awaited is undefined
-    and not __influxdb_enterprise_handoff | dbfleet.upgrade.influxdb_enterprise('is_draining', __influxdb_enterprise_cluster))
-    or 'data' not in influxdb_enterprise_members | map(attribute='kind')
-  retries: "{{ (influxdb_enterprise_settle_limit if influxdb_enterprise_awaited is undefined else influxdb_enterprise_handoff_limit) | int // 5 }}"
-  delay: 5
   delegate_to: "{{ influxdb_enterprise_delegate }}"
   become: false
   vars:
