@@ -16,6 +16,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_sync
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
@@ -39,34 +40,37 @@ class ActionModule(ActionBase):
             return answer
 
         name = (task_vars or {}).get("inventory_hostname", "")
+        deadline = Deadline(
+            arguments["stall_timeout"], time.monotonic, 0 if self._task.check_mode else arguments["limit"]
+        )
         follower = Follower(
             ask=ask,
             say=lambda text: Display().display(f"{name}  sync: {text}"),
             driven=playbook_alive,
-            limit=0 if self._task.check_mode else arguments["limit"],
+            deadline=deadline,
         )
         with routed(self, task_vars or {}, can_run_in_process(self, task_vars or {})):
             answer = follower.follow()
-        result.update(answer if self._task.check_mode else judged(answer, arguments["limit"]))
+        result.update(answer if self._task.check_mode else judged(answer, deadline.describe()))
         return result
 
 
 class Follower:
-    """Polls until the replicas are in sync, the limit expires or ansible-playbook exits."""
+    """Polls until the replicas are in sync, the deadline expires or ansible-playbook exits."""
 
     def __init__(
         self,
         ask: Callable[[int], Answer],
         say: Callable[[str], None],
         driven: Callable[[], bool],
-        limit: float,
+        deadline: Deadline,
         clock: Callable[[], float] = time.monotonic,
         sleep: Callable[[float], None] = time.sleep,
     ) -> None:
         self.ask = ask
         self.say = say
         self.driven = driven
-        self.limit = limit
+        self.deadline = deadline
         self.clock = clock
         self.sleep = sleep
         self.shown = ""
@@ -80,13 +84,14 @@ class Follower:
             if not self.driven():
                 raise AnsibleActionFail("ansible-playbook was ended. Nothing was changed")
             asked = self.clock()
-            answer = self.ask(max(0, int(begun + self.limit - asked)))
+            answer = self.ask(int(self.deadline.left()))
             if "in_sync" not in answer:
                 return answer
             now = self.clock()
             requests += answer["requests"]
             self._show(progress(answer, rate(before, now, answer)))
-            if answer["in_sync"] or now - begun >= self.limit:
+            self.deadline.observe(answer["pairs"]["done"], -answer["pending"])
+            if answer["in_sync"] or not self.deadline.left():
                 return dict(answer, lag=answer["seconds"], seconds=round(now - begun, 1), requests=requests)
             before = now, answer
             # Poll at most once a second.
@@ -134,13 +139,13 @@ def duration(seconds: float) -> str:
     return f"{round(seconds / 60)} min" if seconds < 5400 else f"{seconds / 3600:.1f} h"
 
 
-def judged(answer: Answer, limit: int) -> Answer:
+def judged(answer: Answer, waited: str) -> Answer:
     """Turn a result that is not in sync into a failure."""
     if answer.get("in_sync", True):
         return answer
     seen = "; ".join([progress(answer, 0.0), *(described(pair) for pair in answer["behind"])])
     error = FleetError(
-        f"The shard replicas have not caught up after {limit} seconds: {seen}",
+        f"The shard replicas have not caught up after {waited}: {seen}",
         "all replicas in sync, and no internal replication jobs",
         "leave the node in maintenance mode; look for mem3_sync in the logs of the nodes; then wait again",
     )

@@ -51,7 +51,10 @@ options:
     type: list
     elements: str
   limit:
-    description: Timeout in seconds.
+    description: Seconds to wait in total, instead of O(stall_timeout).
+    type: int
+  stall_timeout:
+    description: Seconds to wait without a new minimum of pending changes or of lagging pairs. Ignored if O(limit) is set.
     type: int
     default: 3600
   wait:
@@ -174,7 +177,7 @@ problems:
   elements: dict
 reason:
   description:
-    - V(behind) at O(limit), V(members) for an unhealthy cluster, V(shards) for an invalid shard map or nothing to compare, or a request
+    - V(behind) after a timeout, V(members) for an unhealthy cluster, V(shards) for an invalid shard map or nothing to compare, or a request
       error (see the notes).
   returned: failure
   type: str

@@ -40,7 +40,8 @@ ARGUMENTS = dict(
     node={"type": "str"},
     all_pairs={"type": "bool", "default": False},
     databases={"type": "list", "elements": "str"},
-    limit={"type": "int", "default": 3600},
+    limit={"type": "int"},
+    stall_timeout={"type": "int", "default": 3600},
     interval={"type": "float", "default": 2.0},
     wait={"type": "int", "default": 20},
     **NODE_LOCAL_ARGUMENTS
@@ -438,7 +439,7 @@ def compare(params, connect, check_mode, clock, sleep):
     pool = ThreadPool(min(len(nodes), THREADS))
     try:
         observer = Observer(nodes, pool.map, params["node"], params["all_pairs"], params["databases"])
-        limit = 0 if check_mode else min(params["wait"], params["limit"])
+        limit = 0 if check_mode else min(params["wait"], params["stall_timeout"] if params["limit"] is None else params["limit"])
         found = watch(observer, limit, params["interval"], clock, sleep)
     finally:
         pool.terminate()

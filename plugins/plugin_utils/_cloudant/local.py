@@ -178,7 +178,7 @@ def not_in_sync(compared: Facts, limit: int) -> str:
     )
     maps = ", ".join(compared["differing_maps"])
     return (
-        f"After {limit} s, {pairs['done']} of {pairs['total']} replica pairs have caught up. Behind: {behind or 'none'}. Known to some"
-        f" nodes only: {maps or 'none'}. Waiting jobs: {compared['jobs']}. What to do: look for mem3_sync in the logs of the nodes, and run"
-        " again"
+        f"After {limit} s without progress, {pairs['done']} of {pairs['total']} replica pairs have caught up. Behind: {behind or 'none'}."
+        f" Known to some nodes only: {maps or 'none'}. Waiting jobs: {compared['jobs']}. What to do: look for mem3_sync in the logs"
+        " of the nodes, and run again"
     )

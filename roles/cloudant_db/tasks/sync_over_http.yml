@@ -4,7 +4,7 @@
     nodes: "{{ cloudant_db_node.nodes }}"
     node: "{{ cloudant_db_name }}"
     interval: 0.5
-    limit: "{{ cloudant_db_sync_limit }}"
+    stall_timeout: "{{ cloudant_db_sync_limit }}"
     port: "{{ cloudant_db_port }}"
     ssl: "{{ cloudant_db_ssl }}"
     validate_certs: "{{ cloudant_db_validate_certs }}"

@@ -11,6 +11,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import Follower, duration, judged, progress
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 
 LAGGING = {"database": "db", "range": "00000000-7fffffff", "source": "a", "target": "b", "at": 100, "wanted": 250}
 REFUSED: dict[str, Any] = {"failed": True, "msg": "a member is down", "reason": "members"}
@@ -50,11 +51,13 @@ class Node:
     def sleep(self, seconds: float) -> None:
         self.time += seconds
 
-    def follow(self, limit: float = 3600.0) -> dict[str, Any]:
+    def follow(self, limit: float | None = 3600.0) -> dict[str, Any]:
         def driven() -> bool:
             return self.time < self.killed_at
 
-        return Follower(self.ask, self.said.append, driven, limit, lambda: self.time, self.sleep).follow()
+        return Follower(
+            self.ask, self.said.append, driven, Deadline(60, lambda: self.time, limit), lambda: self.time, self.sleep
+        ).follow()
 
 
 def test_polls_until_in_sync_and_shows_progress() -> None:
@@ -81,6 +84,11 @@ def test_timeout_returns_the_last_response() -> None:
     assert node.left == [40, 25, 10]
 
 
+def test_the_default_timeout_counts_from_the_smallest_backlog() -> None:
+    node = Node([answer(2, pending) for pending in [*range(100, 0, -10), 30, 20, 30, 20]])
+    assert not node.follow(None)["in_sync"] and node.time == 10 * 15 + 60
+
+
 def test_a_node_that_does_not_wait_is_not_queried_without_pause() -> None:
     node = Node([answer(2, 3000)], seconds=0.0)
     node.follow(5)
@@ -90,7 +98,7 @@ def test_a_node_that_does_not_wait_is_not_queried_without_pause() -> None:
 def test_refusal_stops_polling() -> None:
     node = Node([answer(2, 3000), REFUSED])
     assert node.follow() == REFUSED
-    assert judged(REFUSED, 3600) == REFUSED
+    assert judged(REFUSED, "3600 seconds") == REFUSED
 
 
 def test_polling_stops_when_the_playbook_is_terminated() -> None:
@@ -102,12 +110,12 @@ def test_polling_stops_when_the_playbook_is_terminated() -> None:
 
 
 def test_in_sync_result_succeeds() -> None:
-    assert judged(answer(8), 3600) == answer(8)
+    assert judged(answer(8), "3600 seconds") == answer(8)
 
 
 def test_the_failure_reports_what_was_seen_last() -> None:
     gone = {**LAGGING, "at": None}
-    found = judged(answer(6, 160, behind=[LAGGING, gone], jobs={"a": None, "b": 12}), 300)
+    found = judged(answer(6, 160, behind=[LAGGING, gone], jobs={"a": None, "b": 12}), "300 seconds")
     assert found["failed"] and found["reason"] == "behind" and found["pairs"] == {"done": 6, "total": 8}
     for words in (
         "after 300 seconds",

@@ -120,7 +120,7 @@ def test_copies_that_did_not_catch_up_are_named() -> None:
     seen = {"pairs": {"done": 1, "total": 2}, "behind": [behind], "differing_maps": ["new"], "jobs": {"a": 0}}
     said = local.not_in_sync(seen, 60)
     assert (
-        "After 60 s, 1 of 2 replica pairs" in said
+        "After 60 s without progress, 1 of 2 replica pairs" in said
         and "metrics 0-7 from a to b at 3 of 5" in said
         and "only: new" in said
     )
