@@ -14,7 +14,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline, speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     BROKEN_LIMIT,
@@ -26,18 +26,19 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
 )
 
 WAIT = 20.0
-"""Seconds that one call waits on the node, at most."""
+"""Seconds that one call waits on the node, at most. The first call needs START_LIMIT to notice a migration that never began."""
 
 UNITS = ("B", "KiB", "MiB", "GiB", "TiB")
 
 
 class Follower(Reconnecting):
-    """Polls until the migration ends, the limit is reached, or ansible-playbook is killed.
+    """Polls until the migration ends, the deadline expires, or ansible-playbook is killed.
 
     Only the first call may start the migration, so that an interrupted one is reported instead of restarted.
     """
 
     disconnect_note = "a started migration continues on the server"
+    wait = WAIT
 
     def __init__(
         self,
@@ -46,7 +47,7 @@ class Follower(Reconnecting):
         say: Callable[[str], None],
         driven: Callable[[], bool],
         start: bool,
-        limit: float,
+        deadline: Deadline,
         reconnect_timeout: float,
         clock: Callable[[], float] = time.monotonic,
         sleep: Callable[[float], None] = time.sleep,
@@ -54,10 +55,10 @@ class Follower(Reconnecting):
         super().__init__(reset, say, driven, reconnect_timeout, clock, sleep)
         self.ask = ask
         self.start = start
-        self.limit = limit
+        self.deadline = deadline
         self.begun = clock()
         self.first: Answer | None = None
-        self.shown = -1
+        self.shown = (-1, -1)
 
     def follow(self) -> Answer:
         """Return the module's last result, with the totals of all calls."""
@@ -67,16 +68,14 @@ class Follower(Reconnecting):
             result = self._call_with_reconnect()
             broken = broken + 1 if "module_stdout" in result else 0
             if "progress" in result:
+                self.deadline.observe(result["progress"]["shards_done"], result["progress"]["bytes_done"])
                 result = self._combined(result)
                 self._show(result["progress"])
             is_running = result.get("reason") == "limit" or 0 < broken < BROKEN_LIMIT
-            if not is_running or self._left() <= 0:
+            if not is_running or not self.deadline.left():
                 return result
             # Avoid a busy loop if the module returns early.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - asked)))
-
-    def _left(self) -> float:
-        return self.begun + self.limit - self.clock()
 
     def _combined(self, result: Answer) -> Answer:
         """Return the result as if a single call had waited."""
@@ -93,15 +92,16 @@ class Follower(Reconnecting):
         return whole
 
     def _timed_out(self, progress: Answer) -> FleetError:
-        return timeout_error(self.limit, progress["shards_done"], progress["shards_total"])
+        return timeout_error(self.deadline.describe("s"), progress["shards_done"], progress["shards_total"])
 
     def _show(self, progress: Answer) -> None:
-        if progress["shards_total"] and progress["shards_done"] != self.shown:
-            self.shown = progress["shards_done"]
-            self.say(format_progress(progress))
+        done = progress["shards_done"], progress["bytes_done"]
+        if progress["shards_total"] and done != self.shown:
+            self.shown = done
+            self.show(format_progress(progress))
 
     def _call_module(self, _was_lost: bool) -> Answer:
-        return self.ask(max(0.0, min(WAIT, self._left())), self.start and self.first is None)
+        return self.ask(min(self.wait, self.deadline.left()), self.start and self.first is None)
 
 
 class ActionModule(FollowingAction):
@@ -124,13 +124,14 @@ class ActionModule(FollowingAction):
             return answer
 
         name = (task_vars or {}).get("inventory_hostname", "")
+        total = None if self._task.args.get("limit") is None else options["limit"]
         follower = self.follower(
             ask=ask,
             reset=self._reset,
             say=lambda text: self._display_progress(f"{name}  {self.label}: {text}"),
             driven=playbook_alive,
             start=options[self.start_option],
-            limit=options["limit"],
+            deadline=Deadline(options.get("stall_timeout", options["limit"]), time.monotonic, total),
             reconnect_timeout=options["reconnect_timeout"],
         )
         result.update(follower.follow())

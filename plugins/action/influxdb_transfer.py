@@ -17,9 +17,17 @@ class TransferFollower(influxdb_migrate_data.Follower):
     """Only the first call starts the job."""
 
     disconnect_note = "a transfer or comparison that has started continues on the node"
+    wait = 7.0
+    """With the module's startup, new figures appear within 10 seconds."""
 
     def _timed_out(self, progress: Answer) -> FleetError:
-        return too_late(self.limit, progress)
+        if self.deadline.is_total:
+            return too_late(self.deadline.seconds, progress)
+        return FleetError(
+            f"After {self.deadline.describe()}, {progress['shards_done']} of {progress['shards_total']} shards are done",
+            remedy="check the source server and the data nodes; then run again, which joins the running job",
+            reason="limit",
+        )
 
 
 class ActionModule(influxdb_migrate_data.ActionModule):

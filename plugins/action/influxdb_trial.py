@@ -27,7 +27,9 @@ class ActionModule(FollowingAction):
             answer: Answer = self._execute_module("dbfleet.upgrade.influxdb_trial", options, task_vars=task_vars)
             progress = answer.pop("progress", None)
             if "resume" in answer:
-                say(answer["phase"] + (", {shards_done}/{shards_total} shards".format(**progress) if progress else ""))
+                follower.show(
+                    answer["phase"] + (", {shards_done}/{shards_total} shards".format(**progress) if progress else "")
+                )
             return answer
 
         patience = float(self._task.args.get("reconnect_timeout", 300))

@@ -14,6 +14,7 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.utils.display import Display
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
     BROKEN_LIMIT,
     PAUSES,
@@ -24,7 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
 )
 
 MODULE = "dbfleet.upgrade.node_swap"
-TIMEOUT = 3600
+STALL_TIMEOUT = 3600
 RECONNECT_TIMEOUT = 300
 
 STEPS = {
@@ -84,12 +85,13 @@ class ActionModule(FollowingAction):
             return answer
 
         name = (task_vars or {}).get("inventory_hostname", "")
+        total = None if arguments.get("timeout") is None else int(arguments["timeout"])
         follower = Follower(
             ask=ask,
             reset=self._reset,
             say=lambda text: Display().display(f"{name}  swap: {text}"),
             driven=playbook_alive,
-            timeout=float(self._number("timeout", TIMEOUT)),
+            deadline=Deadline(self._number("stall_timeout", STALL_TIMEOUT), time.monotonic, total),
             reconnect_timeout=float(self._number("reconnect_timeout", RECONNECT_TIMEOUT)),
         )
         follower.shows_downtime = boolean(self._task.args.get("serving", True), strict=False)
@@ -116,18 +118,17 @@ class Follower(Reconnecting):
         reset: Callable[[], None],
         say: Callable[[str], None],
         driven: Callable[[], bool],
-        timeout: float,
+        deadline: Deadline,
         reconnect_timeout: float,
         clock: Callable[[], float] = time.monotonic,
         sleep: Callable[[float], None] = time.sleep,
     ) -> None:
         super().__init__(reset, say, driven, reconnect_timeout, clock, sleep)
         self.ask = ask
-        self.timeout = timeout
+        self.deadline = deadline
         self.shown = ""
 
     def follow(self) -> Answer:
-        deadline = self.clock() + self.timeout
         broken = 0
         while True:
             begun = self.clock()
@@ -136,7 +137,8 @@ class Follower(Reconnecting):
             if result.get("finished", not 0 < broken < BROKEN_LIMIT):
                 return self._end(result)
             self._show(result.get("step", ""))
-            if self.clock() >= deadline:
+            self.deadline.observe(result.get("progress", 0))
+            if not self.deadline.left():
                 return self._timed_out(result)
             # An early response means that a process was killed on the node; do not race with whatever killed it.
             self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
@@ -144,7 +146,7 @@ class Follower(Reconnecting):
     def _show(self, step: str) -> None:
         if step and step != self.shown and not self.shown.startswith("redo_"):
             self.shown = step
-            self.say(
+            self.show(
                 "the rollback failed: returning to the new version"
                 if step.startswith("redo_")
                 else STEPS.get(step, step)
@@ -160,7 +162,7 @@ class Follower(Reconnecting):
     def _timed_out(self, result: Answer) -> Answer:
         step = STEPS.get(result.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not finished after {self.timeout:.0f} seconds; current step: {step}. It continues on the node. "
+            f"The swap has not finished after {self.deadline.describe()}; current step: {step}. It continues on the node. "
             "What to do: call again with the same id and state to keep waiting."
         )
         return dict(result, failed=True, msg=message, disconnected=round(self.disconnected, 1))

@@ -91,6 +91,7 @@ options:
   limit:
     description: >-
       Seconds to wait for the end. After that the module fails with the reason V(limit), and the job goes on; run again to join it.
+      A value that you set limits the total time. The default counts from the last progress.
     type: float
     default: 86400
   reconnect_timeout:

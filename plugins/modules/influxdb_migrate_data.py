@@ -45,10 +45,14 @@ options:
     default: true
   limit:
     description:
-      - Seconds to wait before failing with the reason V(limit). The migration continues; run again to join it.
+      - Seconds to wait in total, instead of O(stall_timeout), before failing with the reason V(limit).
+      - After a timeout the migration continues; run again to join it.
       - V(0) starts or joins the migration and polls once.
     type: float
-    default: 3600
+  stall_timeout:
+    description: Seconds without another migrated shard before failing with the reason V(limit). Ignored if O(limit) is set.
+    type: float
+    default: 86400
   interval:
     description: Seconds between polls.
     type: float
@@ -91,7 +95,6 @@ EXAMPLES = r"""
     username: root
     password: "{{ influxdb_root_password }}"
     pause: 500ms
-    limit: 86400
     databases: "{{ influxdb_before.metadata.databases }}"
   become: true
 """
@@ -190,7 +193,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def migrate(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return Migration(connect(params), params, time.time, time.sleep).ensure(params["limit"], check_mode)
+    limit = params["stall_timeout"] if params["limit"] is None else params["limit"]  # the action plugin always sets limit
+    return Migration(connect(params), params, time.time, time.sleep).ensure(limit, check_mode)
 
 
 def main():

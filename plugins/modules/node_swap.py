@@ -335,7 +335,9 @@ options:
         description: CA certificates for HTTPS without O(ready.certificate). Defaults to the system's.
         type: path
       timeout:
-        description: Timeout in seconds. A failed or crash-looping service ends the wait early.
+        description:
+          - Seconds to wait without progress. A failed or crash-looping service ends the wait early.
+          - A start makes progress while its processes open more of the existing files, or their peak memory grows.
         type: float
         default: 600
   rollback_ready:
@@ -381,7 +383,10 @@ options:
       - The action plugin sets it.
     type: str
   timeout:
-    description: Seconds until the controller stops waiting for the end and fails. The swap itself continues.
+    description: Seconds in total until the controller stops waiting and fails, instead of O(stall_timeout). The swap itself continues.
+    type: int
+  stall_timeout:
+    description: Seconds without RV(progress) until the controller stops waiting and fails. Ignored if O(timeout) is set.
     type: int
     default: 3600
   reconnect_timeout:
@@ -460,6 +465,11 @@ step:
   returned: always
   type: str
   sample: install
+progress:
+  description: A counter that grows with each step, each MiB that the swap reads or writes, and the progress of the service's start.
+  returned: while the swap is running
+  type: int
+  sample: 412
 downtime:
   description:
     - Seconds from just before the service was stopped until the new or the restored version was ready.
@@ -631,14 +641,15 @@ ARGUMENTS = {
     "serving": {"type": "bool", "default": True},
     "wait": {"type": "float", "default": 20},
     "run": {"type": "str"},
-    "timeout": {"type": "int", "default": 3600},
+    "timeout": {"type": "int"},
+    "stall_timeout": {"type": "int", "default": 3600},
     "reconnect_timeout": {"type": "int", "default": 300},
 }
 
 
 def swap(parameters, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """The action plugin handles timeout and reconnect_timeout."""
+    """The action plugin handles timeout, stall_timeout and reconnect_timeout."""
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
     store = Store(parameters["state_dir"], parameters["id"])
     if parameters["state"] == "prepared":

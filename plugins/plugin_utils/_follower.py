@@ -6,9 +6,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import multiprocessing
 import os
-from collections.abc import Callable
+import threading
+import time
+from collections.abc import Callable, Iterator
+from datetime import timedelta
 from typing import Any, ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
@@ -21,6 +25,9 @@ PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 
 BROKEN_LIMIT = 3
 """Consecutive module crashes (killed, or no Python) after which polling fails."""
+
+HEARTBEAT = 9.0
+"""Seconds of silence after which the elapsed time is displayed. With a pause between two calls, lines are at most 10 seconds apart."""
 
 
 class FollowingAction(ActionBase):
@@ -58,12 +65,41 @@ class Reconnecting:
         sleep: Callable[[float], None],
     ) -> None:
         self.reset = reset
-        self.say = say
+        self._display = say
         self.driven = driven
         self.reconnect_timeout = reconnect_timeout
         self.clock = clock
         self.sleep = sleep
         self.disconnected = 0.0
+        self._status = ""
+        self._created = self._said = time.monotonic()
+
+    def say(self, text: str) -> None:
+        self._said = time.monotonic()
+        self._display(text)
+
+    def show(self, status: str) -> None:
+        """Display the state of the work, which the heartbeat repeats."""
+        self._status = status
+        self.say(status)
+
+    @contextlib.contextmanager
+    def _heartbeat(self) -> Iterator[None]:
+        """Display the elapsed time during a long call. Polling more often would take CPU time from a starting server."""
+        done = threading.Event()
+
+        def beat() -> None:
+            while not done.wait(self._said + HEARTBEAT - time.monotonic()):
+                elapsed = timedelta(seconds=round(time.monotonic() - self._created))
+                self.say(f"{elapsed} elapsed" + (f"; last status: {self._status}" if self._status else ""))
+
+        thread = threading.Thread(target=beat, daemon=True)
+        thread.start()
+        try:
+            yield
+        finally:
+            done.set()
+            thread.join()
 
     def _call_module(self, was_lost: bool) -> Answer:
         """Call the module. was_lost: the connection broke, so it should return immediately."""
@@ -80,7 +116,8 @@ class Reconnecting:
                     f"ansible-playbook has exited. {self.disconnect_note[0].upper()}{self.disconnect_note[1:]}"
                 )
             try:
-                result = self._call_module(lost_at is not None)
+                with self._heartbeat():
+                    result = self._call_module(lost_at is not None)
             except AnsibleConnectionFailure:
                 lost_at = self.clock() if lost_at is None else lost_at
                 if self.clock() - lost_at >= self.reconnect_timeout:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Callable
 
 import pytest
@@ -70,3 +71,41 @@ def test_a_successful_upgrade_loses_no_writes(fleet: Callable[..., Fleet]) -> No
     assert writer.lost() == []
     assert len(prober.outages) == 1, "the service was away more than once"
     assert run.nodes["influx1"]["outcome"]["downtime"] > 0
+
+
+SLOW_START = """#!/bin/bash
+if /usr/bin/influxd version | grep -q v1.4; then
+    for file in /var/tmp/shards/*; do %s; done
+fi
+/usr/bin/influxd -config /etc/influxdb/influxdb.conf &
+echo $! >/var/lib/influxdb/influxd.pid
+until curl -sf 127.0.0.1:8086/ping; do sleep 1; done
+"""
+FORKING = """[Service]
+ExecStart=
+ExecStart=/usr/local/bin/start.sh
+Type=forking
+PIDFile=/var/lib/influxdb/influxd.pid
+"""
+
+
+@pytest.mark.parametrize(("work", "status"), [("sleep 1 <$file", "done"), ("sleep 600", "rolled_back")])
+def test_a_slow_start_times_out_only_without_progress(fleet: Callable[..., Fleet], work: str, status: str) -> None:
+    """A child of the start script opens one file a second for 65 seconds, or hangs."""
+    one = fleet("--nodes", "1")
+    one.sh(
+        "influx1",
+        "mkdir -p /var/tmp/shards /etc/systemd/system/influxdb.service.d; cd /var/tmp/shards; touch $(seq 65)",
+    )
+    for path, text in (
+        ("/usr/local/bin/start.sh", SLOW_START % work),
+        ("/etc/systemd/system/influxdb.service.d/slow.conf", FORKING),
+    ):
+        one.sh("influx1", f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}")
+    one.sh("influx1", "systemctl daemon-reload; systemctl restart influxdb")
+    run = one.run(influxdb_ready_timeout=8, fleet_swap_timeout=15)
+    assert run.statuses() == {"influx1": status}, run.text
+    expected = (
+        "elapsed; last status: waiting until the service responds" if status == "done" else "8 seconds without progress"
+    )
+    assert expected in run.text, run.text

@@ -41,7 +41,8 @@ OPTIONS = dict(
     dict(ARGUMENTS, **STORAGE_ARGUMENTS),
     pause={"type": "str", "default": "100ms"},
     start={"type": "bool", "default": True},
-    limit={"type": "float", "default": 3600},
+    limit={"type": "float"},
+    stall_timeout={"type": "float", "default": 86400},  # the server reports no progress within a shard
     interval={"type": "float", "default": 1.0},
     databases={"type": "list", "elements": "str", "default": []},
     skip_unmigratable={"type": "bool", "default": False},
@@ -67,7 +68,7 @@ REMEDIES = {
     "log-missing": "set log_file to a complete log at level info. Only if there is none, " + AGAIN,
     "not-started": "check that log_file and data_dir are those of this server, then run again",
     "interrupted": "find out why the server restarted, then run again; marked shards are skipped",
-    "limit": "run again to keep waiting, or raise limit, or lower pause",
+    "limit": "run again to keep waiting, or raise the timeout, or lower pause",
 }
 
 
@@ -85,10 +86,9 @@ def go_duration(text):
     return to_native(found)
 
 
-def timeout_error(limit, done, total):
-    # type: (float, int, int) -> FleetError
-    """Return the error for a migration that exceeds limit seconds."""
-    found = "Timed out after {0:.0f} s with {1} of {2} migrated".format(limit, done, plural(total, "shard"))
+def timeout_error(waited, done, total):
+    # type: (str, int, int) -> FleetError
+    found = "Timed out after {0} with {1} of {2} migrated".format(waited, done, plural(total, "shard"))
     return _failure("limit", found, "a complete migration")
 
 
@@ -178,7 +178,7 @@ class Migration(object):
         while not self._is_finished():
             left = deadline - self._clock()
             if left <= 0:
-                raise timeout_error(limit, len(self._marked()), len(self._marks))
+                raise timeout_error("{0:.0f} s".format(limit), len(self._marked()), len(self._marks))
             self._sleep(min(self._interval, left))
 
     def progress(self):

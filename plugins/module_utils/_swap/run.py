@@ -14,6 +14,7 @@ import time
 import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import io_mebibytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
@@ -194,7 +195,9 @@ class Call(object):
             if ours and record["finished"]:
                 return self._ended(record)
             if over:
-                return dict(result_of(record) if ours else self._result(""), finished=False, run=run)
+                # I/O shows the progress of copies and conversions. Polling causes I/O too, but has its own timeouts.
+                progress = record.get("progress", 0) + io_mebibytes(record["pid"]) if ours else 0
+                return dict(result_of(record) if ours else self._result(""), finished=False, run=run, progress=progress)
             self.node.sleep(FOLLOW_PAUSE)
 
     def _ended(self, record):

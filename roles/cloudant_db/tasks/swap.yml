@@ -12,7 +12,7 @@
     ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.to, cloudant_db_ready_timeout) }}"
     rollback_ready: "{{ cloudant_db_here | dbfleet.upgrade.cloudant_db('ready', fleet_plan_node.from, cloudant_db_ready_timeout) }}"
     rollback: "{{ fleet_rollback }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __cloudant_db_swap
   check_mode: "{{ cloudant_db_is_trial }}"

@@ -14,7 +14,7 @@
       ca_path: "{{ cloudant_lb_ca_path or omit }}"
       timeout: "{{ cloudant_lb_ready_timeout }}"
     rollback: "{{ fleet_rollback }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __cloudant_lb_swap
 

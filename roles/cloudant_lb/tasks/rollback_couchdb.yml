@@ -21,7 +21,7 @@
       url: "{{ cloudant_lb_endpoint.url }}"
       ca_path: "{{ cloudant_lb_ca_path or omit }}"
       timeout: "{{ cloudant_lb_ready_timeout }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __cloudant_lb_swap
 

@@ -47,7 +47,7 @@
     ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.to, influxdb_ready_timeout) }}"
     rollback_ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', fleet_plan_node.from, influxdb_ready_timeout) }}"
     roll_forward: "{{ hostvars['localhost'].fleet_run.direction == 'rollback' and fleet_rollback == 'auto' }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_swap
 

@@ -12,7 +12,7 @@
       - "{{ influxdb_node.settings.meta_dir }}"
     ready: "{{ influxdb_node | dbfleet.upgrade.influxdb('ready', influxdb_node.version, influxdb_ready_timeout) }}"
     rollback: manual
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
 
 - name: Save the earlier findings

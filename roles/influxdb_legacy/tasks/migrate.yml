@@ -10,7 +10,7 @@
     log_file: "{{ influxdb_legacy_node.settings.log_file }}"
     pause: "{{ influxdb_legacy_pause }}"
     skip_unmigratable: true  # preflight refuses those that have points
-    limit: "{{ influxdb_legacy_migration_timeout }}"
+    stall_timeout: "{{ influxdb_legacy_migration_timeout }}"
     databases: "{{ (__influxdb_legacy_before | dbfleet.upgrade.influxdb_legacy('read_note')).metadata.databases }}"
   register: __influxdb_legacy_migration
   module_defaults:

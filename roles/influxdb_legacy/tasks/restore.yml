@@ -21,7 +21,7 @@
       influxdb_legacy_ca_path) }}"
     rollback_ready: "{{ influxdb_legacy_own_address | dbfleet.upgrade.influxdb_legacy('ready', fleet_plan_node.from, influxdb_legacy_ready_timeout,
       influxdb_legacy_ca_path) }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_legacy_swap
 

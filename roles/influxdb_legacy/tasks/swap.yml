@@ -22,7 +22,7 @@
       influxdb_legacy_ca_path) }}"
     # A cluster member must not roll back alone.
     rollback: "{{ fleet_rollback if influxdb_legacy_members | length == 1 else 'manual' }}"
-    timeout: "{{ fleet_swap_timeout }}"
+    stall_timeout: "{{ fleet_swap_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   register: __influxdb_legacy_swap
   vars:

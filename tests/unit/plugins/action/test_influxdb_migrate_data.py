@@ -11,6 +11,7 @@ import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT, Follower, format_progress
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 
 MIB = 1 << 20
 LOST = AnsibleConnectionFailure("lost")
@@ -82,14 +83,16 @@ class Node:
     def driven(self) -> bool:
         return self.time < self.killed_at
 
-    def follow(self, limit: float = 3600.0, reconnect_timeout: float = 300.0, start: bool = True) -> dict[str, Any]:
+    def follow(
+        self, limit: float | None = None, reconnect_timeout: float = 300.0, start: bool = True
+    ) -> dict[str, Any]:
         return Follower(
             self.ask,
             self.reset,
             self.said.append,
             self.driven,
             start,
-            limit,
+            Deadline(3600.0, lambda: self.time, limit),
             reconnect_timeout,
             lambda: self.time,
             self.sleep,
@@ -149,6 +152,12 @@ def test_the_limit_spans_all_calls() -> None:
     assert result["failed"] and result["reason"] == "limit" and (result["started"], result["seconds"]) == (True, 50.0)
     assert result["msg"].startswith("Timed out after 50 s with 2 of 4 shards migrated") and "run again" in result["msg"]
     assert "exception" not in result
+
+
+def test_progress_inside_a_shard_is_shown_and_restarts_the_default_timeout() -> None:
+    node = Node([dict(late(0), progress=progress(0, bytes_done=count * 1024)) for count in range(1000)])
+    assert node.follow()["msg"].startswith("Timed out after 3600 s without progress")
+    assert node.time == 1000 * WAIT + 3600 and len(node.said) == 1000
 
 
 def test_limit_zero_makes_one_call() -> None:

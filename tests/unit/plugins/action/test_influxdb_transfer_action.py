@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.action import (
     influxdb_transfer,
 )
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_transfer import TransferFollower
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 
 
 def answer(done: int, **more: Any) -> dict[str, Any]:
@@ -45,7 +46,15 @@ def follow(answers: list[Any], limit: float) -> tuple[dict[str, Any], list[str],
         time[0] += seconds
 
     follower = TransferFollower(
-        ask, lambda: None, said.append, lambda: True, True, limit, 300.0, lambda: time[0], sleep
+        ask,
+        lambda: None,
+        said.append,
+        lambda: True,
+        True,
+        Deadline(0, lambda: time[0], limit),
+        300.0,
+        lambda: time[0],
+        sleep,
     )
     return follower.follow(), said, asked
 
@@ -56,7 +65,7 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
     assert (result["stored_values"], result["changed"], result["started"]) == (5, True, True)
     assert [begin for _limit, begin in asked] == [True, False, False]
     assert said == [
-        "1/2 shards, 1.0 of 2.0 KiB, 51 B/s, about 20 s left",
+        "1/2 shards, 1.0 of 2.0 KiB, 146 B/s, about 7 s left",
         "the connection is lost; a transfer or comparison that has started continues on the node; trying to reach the node again",
         "the node can be reached again",
         "2/2 shards, 2.0 of 2.0 KiB",
@@ -65,9 +74,9 @@ def test_a_transfer_is_followed_over_a_lost_connection() -> None:
 
 def test_the_limit_is_that_of_the_whole() -> None:
     late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
-    result, _said, _asked = follow([dict(late), dict(late)], 40.0)
+    result, _said, _asked = follow([dict(late), dict(late)], 14.0)
     assert (
-        result["msg"].startswith("After 40 seconds 1 of 2 shards are done") and "joins the running job" in result["msg"]
+        result["msg"].startswith("After 14 seconds 1 of 2 shards are done") and "joins the running job" in result["msg"]
     )
 
 
@@ -90,3 +99,16 @@ def test_each_action_calls_its_own_module_with_its_own_options(plugin, args, sta
         module_args={**args, "limit": 0, start_option: True},
         task_vars={},
     )
+
+
+@pytest.mark.parametrize(
+    ("args", "words"),
+    [({}, "After 86400 seconds without progress, 1 of 2"), ({"limit": 86400}, "After 86400 seconds 1 of 2")],
+)
+def test_only_an_explicit_limit_is_a_total(args, words, monkeypatch):
+    monkeypatch.setattr(ActionBase, "run", lambda *_args: {})
+    monkeypatch.setattr(Deadline, "left", lambda _self: 0.0)
+    action = influxdb_transfer.ActionModule.__new__(influxdb_transfer.ActionModule)
+    action._task = Mock(args={"data_nodes": [{"host": "data1"}], **args})
+    action._execute_module = Mock(return_value=answer(1, failed=True, reason="limit"))
+    assert action.run(None, {})["msg"].startswith(words)

@@ -13,10 +13,12 @@ import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _follower
 
 LOST = AnsibleConnectionFailure("lost")
 RUNNING: dict[str, Any] = {"finished": False, "step": "install", "run": "r"}
@@ -54,13 +56,13 @@ class Node:
     def driven(self) -> bool:
         return self.time < self.killed_at
 
-    def follower(self, timeout: float = 3600.0, reconnect_timeout: float = 300.0) -> Follower:
+    def follower(self, timeout: float | None = None, reconnect_timeout: float = 300.0) -> Follower:
         return Follower(
             self.ask,
             self.reset,
             self.said.append,
             self.driven,
-            timeout,
+            Deadline(3600.0, lambda: self.time, timeout),
             reconnect_timeout,
             lambda: self.time,
             self.sleep,
@@ -129,6 +131,36 @@ def test_timeout_includes_a_remedy() -> None:
     result = node.follower(timeout=100).follow()
     assert result["failed"] and "installing the package" in result["msg"] and "call again" in result["msg"]
     assert node.time == 100
+
+
+def test_the_default_timeout_counts_from_the_last_progress() -> None:
+    node = Node([dict(RUNNING, progress=count) for count in range(500)])
+    assert "3600 seconds without progress" in node.follower().follow()["msg"]
+    assert node.time == 500 * 20 + 3600
+
+
+def test_progress_during_the_first_call_counts() -> None:
+    assert Node([dict(RUNNING, progress=9), DONE], seconds=4000).follower().follow()["outcome"] == "swapped"
+
+
+def test_an_explicit_timeout_ignores_progress() -> None:
+    node = Node([dict(RUNNING, progress=count) for count in range(500)])
+    assert node.follower(timeout=100).follow()["failed"] and node.time == 100
+
+
+def test_a_long_call_shows_the_step_and_the_elapsed_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_follower, "HEARTBEAT", 0.2)
+    node = Node([RUNNING, DONE])
+    follower = node.follower()
+
+    def ask(at_once: bool) -> dict[str, Any]:
+        time.sleep(0.7 if node.said else 0)
+        return node.ask(at_once)
+
+    follower.ask = ask
+    follower.follow()
+    assert len(node.said) >= 4 and node.said[-1].startswith("the new version serves")
+    assert all(line.endswith(" elapsed; last status: installing the package") for line in node.said[1:-1])
 
 
 def test_early_responses_cause_no_busy_loop() -> None:
