@@ -100,7 +100,7 @@ index-mixed:
 index-rebuild:
   severity: [info, warning]
   meaning: A rollback [rebuilds indexes](../influxdb_indexes.md#rollback), which adds downtime.
-  action: With millions of series, raise `influxdb_ready_timeout`.
+  action: With millions of series, plan for a longer rollback.
 index-rebuild-fails:
   severity: blocker
   meaning: The rollback must rebuild the index of a shard that stores a field in two types, and would leave that shard closed.

@@ -135,7 +135,6 @@ def _rebuild(node: Server, old: str, new: str, severity: Severity) -> list[Findi
             "index-rebuild",
             severity,
             f"A rollback to {old} rebuilds {', and '.join(parts)}. Each database keeps its index type{exception}",
-            "the rebuild adds to the rollback's downtime; with millions of series, raise influxdb_ready_timeout"
-            " (influxdb_enterprise_ready_timeout in a cluster)",
+            "the rebuild adds to the rollback's downtime; with millions of series, plan for a longer rollback",
         )
     ]

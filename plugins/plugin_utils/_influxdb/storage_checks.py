@@ -245,7 +245,7 @@ STORAGE_CHECKS = (
         ("version", "shards.formats", "shards.shards"),
         _shards_to_convert,
         "this run converts them while the service is stopped, which can take 15 minutes per GB on slow disks"
-        " (influxdata/influxdb#5406); check that fleet_swap_timeout is long enough",
+        " (influxdata/influxdb#5406); plan for that downtime",
         lambda node, target: target.release >= (0, 11),
     ),
     Check(

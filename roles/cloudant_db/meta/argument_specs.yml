@@ -115,11 +115,11 @@ argument_specs:
         type: bool
         default: true
       cloudant_db_sync_limit:
-        description: Seconds to wait for the node to catch up.
+        description: Seconds that the node may make no progress in catching up.
         type: int
         default: 3600
       cloudant_db_ready_timeout:
-        description: Seconds to wait for the server to start.
+        description: Seconds that the server's start may make no progress.
         type: int
         default: 600
   preflight:

@@ -108,7 +108,9 @@ argument_specs:
         choices: [metadata, series, points]
         default: points
       fleet_swap_timeout:
-        description: Seconds to wait for a node's version swap. The swap continues on the node after a timeout.
+        description:
+          - Seconds that a node's version swap may make no progress. The swap continues on the node after a timeout.
+          - Also limits the total wait for a swap that an earlier run left running, and for each command of Cloudant's installer.
         type: int
         default: 3600
       fleet_reconnect_timeout:

@@ -72,7 +72,7 @@ argument_specs:
         default: 30
       influxdb_ready_timeout:
         description:
-          - Timeout in seconds for the server to start. It responds only after it has opened every shard.
+          - Seconds that the server's start may make no progress. Opening shards and loading indexes count as progress.
         type: int
         default: 600
       influxdb_backup:

@@ -113,17 +113,17 @@ argument_specs:
         type: int
         default: 30
       influxdb_enterprise_ready_timeout:
-        description: Timeout in seconds for a node's start. A data node responds once it has opened all shards.
+        description: Seconds that a node's start may make no progress. Opening shards and loading indexes count as progress.
         type: int
         default: 600
       influxdb_enterprise_settle_limit:
         description:
           - Seconds to wait for a changed node to rejoin the cluster. Gossip takes up to half a minute.
-          - Also limits the waits for load balancers, and for empty hinted handoff queues before a change.
+          - Also limits the waits for load balancers, and how long hinted handoff queues may go without shrinking before a change.
         type: int
         default: 120
       influxdb_enterprise_handoff_limit:
-        description: Seconds to wait for hinted handoff after a data node's restart.
+        description: Seconds that the hinted handoff queues may go without shrinking after a data node's restart.
         type: int
         default: 3600
   preflight:

@@ -48,7 +48,7 @@ argument_specs:
         type: int
         default: 60
       influxdb_legacy_ready_timeout:
-        description: Seconds to wait for the server to start.
+        description: Seconds that the server's start may make no progress. For a restart without a change of version, the total wait.
         type: int
         default: 600
       influxdb_legacy_backup:
@@ -75,7 +75,7 @@ argument_specs:
         type: str
         default: 100ms
       influxdb_legacy_migration_timeout:
-        description: Seconds after which the run stops waiting for the migration. It continues on the server; run again to resume waiting.
+        description: Seconds without another migrated shard after which the run stops waiting. The migration continues; run again to resume waiting.
         type: int
         default: 86400
       influxdb_legacy_fingerprint_row_budget:
