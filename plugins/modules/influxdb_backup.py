@@ -52,6 +52,12 @@ options:
     type: list
     elements: str
     default: []
+  only_database:
+    description:
+      - With O(kind=portable), back up only this database's retention policies and data.
+      - Other databases, users, continuous queries, subscriptions and write limits are removed from the backup's metadata, so that no
+        restore can create them.
+    type: str
   shards:
     description:
       - The shards that the backup must contain, or list with O(kind=metadata). Uses C(database), C(policy), C(id) and C(expiry) of
@@ -158,6 +164,7 @@ ARGUMENTS = {
     "program": {"type": "path", "default": "/usr/bin/influxd"},
     "host": {"type": "str", "default": "127.0.0.1:8088"},
     "databases": {"type": "list", "elements": "str", "default": []},
+    "only_database": {"type": "str"},
     "shards": {"type": "list", "elements": "dict", "default": []},
     "data_dir": {"type": "path"},
     "timeout": {"type": "int", "default": 3600},

@@ -65,8 +65,8 @@ class UserApi(MetaNode):
 
     def create(self, name, hashed, is_admin):
         # type: (str, str, bool) -> None
-        user = _field(1, to_bytes(name)) + _field(2, to_bytes(hashed)) + _field(3, int(is_admin))
-        self._exchange("POST", "/execute", _field(1, CREATE_USER) + _field(CREATE_USER_EXTENSION, user))
+        user = metastore.encode(1, to_bytes(name)) + metastore.encode(2, to_bytes(hashed)) + metastore.encode(3, int(is_admin))
+        self._exchange("POST", "/execute", metastore.encode(1, CREATE_USER) + metastore.encode(CREATE_USER_EXTENSION, user))
 
 
 def copy_users(params, check_mode, connect=UserApi):
@@ -94,16 +94,3 @@ def copy_users(params, check_mode, connect=UserApi):
                 "{0} did not create {1}".format(leader.url, name_list(failed)), remedy="see its log and run again", reason="server"
             )
     return {"changed": bool(missing), "supported": True, "created": missing, "identical": identical}
-
-
-def _field(number, value):
-    # type: (int, Any) -> bytes
-    """Encode a protobuf field that holds bytes or an integer."""
-    if isinstance(value, bytes):
-        return _varint(number << 3 | metastore.BYTES) + _varint(len(value)) + value
-    return _varint(number << 3 | metastore.VARINT) + _varint(value)
-
-
-def _varint(number):
-    # type: (int) -> bytes
-    return bytes(bytearray([number])) if number < 128 else bytes(bytearray([number & 127 | 128])) + _varint(number >> 7)

@@ -101,6 +101,22 @@ def password_hashes(message):
     return {user["name"]: user["hash"] for user in _decoded(message)["users"]}
 
 
+def only_database(message, name):
+    # type: (bytes, str) -> bytes
+    """Reduce a bare metastore to one database's policies and shards. The field numbers are those of the schema below."""
+    users, continuous_queries, subscriptions_and_write_limits = (6,), (4,), (6, 7, 8)
+
+    def without(numbers, content):
+        # type: (Tuple[int, ...], bytes) -> bytes
+        return b"".join(encode(number, value) for number, _kind, value in fields(content) if number not in numbers)
+
+    reduced = without((5,) + users, message)
+    for database in [value for number, _kind, value in fields(message) if number == 5 and DATABASE[1](value)["name"] == name]:
+        policies = [encode(3, without(subscriptions_and_write_limits, value)) for number, _kind, value in fields(database) if number == 3]
+        reduced += encode(5, without((3,) + continuous_queries, database) + b"".join(policies))
+    return reduced
+
+
 def shards_of(metastore, deleted=False):
     # type: (Dict[str, Any], bool) -> Set[Tuple[str, str, int]]
     """Return (database, policy, id) of each shard, optionally including deleted shard groups, which may still be on disk."""
@@ -320,6 +336,19 @@ def varint(message, at):
             return value, at
         shift += 7
     raise ValueError("it is truncated")
+
+
+def encode(number, value):
+    # type: (int, Any) -> bytes
+    """Encode a protobuf field that holds bytes or an integer."""
+    if isinstance(value, bytes):
+        return _encode_varint(number << 3 | BYTES) + _encode_varint(len(value)) + value
+    return _encode_varint(number << 3 | VARINT) + _encode_varint(value)
+
+
+def _encode_varint(number):
+    # type: (int) -> bytes
+    return bytes(bytearray([number])) if number < 128 else bytes(bytearray([number & 127 | 128])) + _encode_varint(number >> 7)
 
 
 def _signed(value):

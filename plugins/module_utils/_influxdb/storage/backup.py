@@ -27,11 +27,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     BYTES,
+    content_of,
+    encode,
     fields,
     load,
+    only_database,
     parse_metastore,
     shards_of,
 )
@@ -59,6 +62,8 @@ def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_backup. clock returns seconds since 1970."""
     started = clock()
+    if params.get("only_database") and params["kind"] != "portable":
+        raise FleetError("only_database is set for a backup of the kind {0}".format(params["kind"]), "kind portable", "correct kind")
     if params["kind"] == "none":
         return _result(params, False, None, started, started)
     params = dict(params, dest=os_path(params["dest"]), data_dir=params["data_dir"] and os_path(params["data_dir"]))
@@ -73,6 +78,8 @@ def backup(params, run_command, clock, check_mode):
     make_empty(params["dest"])
     for argv in commands(params):
         execute(argv, params["timeout"], run_command)
+    if params.get("only_database"):
+        _reduce_metadata(params["dest"], params["only_database"])
     kept = dict(verify(params, clock()), kind=params["kind"], taken_at=int(started))
     write_marker(params["dest"], kept)
     return _result(params, True, kept, started, clock())
@@ -103,9 +110,22 @@ def commands(params):
     common = [params["program"], "backup"]
     rest = ["-host", params["host"], params["dest"]]
     if params["kind"] == "portable":
-        return [common + ["-portable"] + rest]
+        return [common + ["-portable"] + (["-db", os_path(params["only_database"])] if params.get("only_database") else []) + rest]
     databases = params["databases"] if params["kind"] == "legacy" else []
     return [common + rest] + [common + ["-database", os_path(name)] + rest for name in databases]
+
+
+def _reduce_metadata(dest, database):
+    # type: (str, str) -> None
+    """influxd saves the whole metastore, even with -db. Leave in it only what a restore of the data needs."""
+    manifest = read_manifest(dest, _listed(dest), dict)
+    path = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
+    unpack_meta(path, manifest["meta"]["size"])  # fails if it is damaged
+    parts = {number: value for number, _kind, value in fields(content_of(path))}
+    parts[1] = only_database(parts[1], database)
+    replace(path, b"".join(encode(*part) for part in sorted(parts.items())))
+    manifest["meta"]["size"] = len(parts[1])
+    write_json(os.path.splitext(path)[0] + ".manifest", manifest)
 
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY):

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import backup as influxdb_backup
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 
 METASTORE = os.path.join(FIXTURES, "metastore")
@@ -451,3 +452,25 @@ def test_a_cut_between_two_files_is_found(tmp_path):
         packed.write(plain.read())
     with pytest.raises(FleetError):
         influxdb_backup.read_tar(path + ".gz", gzip.open)
+
+
+def test_a_backup_of_one_database_has_no_other_metadata(params):
+    program = Program(PORTABLE)
+    result = run(params, program, only_database="metrics", databases=["metrics"], shards=PORTABLE_SHARDS[:4])
+    assert result["verified"] and program.ran[0][5:9] == ["backup", "-portable", "-db", "metrics"]
+    whole, reduced = (influxdb_backup.read_portable(folder, os.listdir(folder))[0] for folder in (PORTABLE, params["dest"]))
+    [database] = [one for one in whole["databases"] if one["name"] == "metrics"]
+    assert whole["users"] and database["continuous_queries"]
+    assert reduced == dict(whole, users=[], databases=[dict(database, continuous_queries=[])])
+
+
+def test_subscriptions_and_write_limits_are_removed_too():
+    policy = metastore_files.policy(b"rp", metastore_files.group(1, [1]))
+    more = metastore_files.message((6, metastore_files.message((1, b"sub"), (2, b"ALL"))), (7, 60), (8, 60))
+    plain, full = (metastore_files.metastore((5, metastore_files.database(b"db", one))) for one in (policy, policy + more))
+    assert influxdb_backup.only_database(full, "db") == plain
+
+
+def test_only_a_portable_backup_can_be_of_one_database(params):
+    with pytest.raises(FleetError, match="kind portable"):
+        run(params, never, kind="legacy", only_database="metrics")
