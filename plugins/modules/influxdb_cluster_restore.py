@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_restore
-short_description: Restore a verified backup into an empty cluster of InfluxDB Enterprise
+short_description: Restore a verified backup into a cluster of InfluxDB Enterprise
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -19,6 +19,8 @@ description:
   - The restore is refused if a file of the backup has changed since it was verified, the cluster has a database other than C(_internal),
     or a member of it is down.
   - F(restored.json) beside the backup records the target cluster. If that cluster still has the shards, nothing is done.
+  - With O(database), it restores one database of InfluxDB OSS instead, from any host that reaches the cluster. The cluster may have
+    other databases. This is not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxd_ctl
 attributes:
@@ -26,16 +28,24 @@ attributes:
     support: full
     description: >-
       Runs the checks and reports whether the backup would be restored. Meta nodes do not show a database without shards;
-      C(influxd-ctl) itself refuses to restore one of the same name.
+      C(influxd-ctl) itself refuses to restore one of the same name. With O(database), O(backup) need not exist yet.
 options:
   backup:
     description: Directory of the backup, the O(dbfleet.upgrade.influxdb_cluster_backup#module:dest) of that module.
     type: path
     required: true
+  database:
+    description:
+      - The database to restore. O(backup) is then the O(dbfleet.upgrade.influxdb_backup#module:dest) of a portable backup of InfluxDB OSS.
+      - Take it with O(dbfleet.upgrade.influxdb_backup#module:only_database), or the restore may also create continuous queries and users.
+    type: str
+  replication:
+    description: The replication factor of O(database). The default is that of the backup.
+    type: int
 notes:
   - First disable anti-entropy on all data nodes (C(enabled) of C([anti-entropy])), and stop all writes until the restore has ended.
     A database that a client creates meanwhile cannot be restored.
-  - The cluster's C(_internal) is replaced. Subscriptions are not restored.
+  - Without O(database), the cluster's C(_internal) is replaced. Subscriptions are not restored.
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_backup
   - module: dbfleet.upgrade.influxdb_cluster_info
@@ -49,11 +59,18 @@ EXAMPLES = r"""
   dbfleet.upgrade.influxdb_cluster_restore:
     backup: /srv/backup/east-before-1.12
   run_once: true
+
+- name: Restore a database of InfluxDB OSS, on the server that has the backup
+  dbfleet.upgrade.influxdb_cluster_restore:
+    backup: /srv/backup/telegraf
+    database: telegraf
+    replication: 2
+    host: meta1.example.com
 """
 
 RETURN = r"""
 manifest:
-  description: The manifest of the backup.
+  description: The manifest of the backup, or in check mode the directory of a backup that does not exist yet.
   returned: success
   type: str
   sample: /srv/backup/east-before-1.12/20261121T012513Z.manifest
@@ -72,7 +89,8 @@ restored_at:
   type: int
 reason:
   description:
-    - V(no-backup) means that O(backup) holds no verified backup, V(not-empty) that the cluster has databases.
+    - V(no-backup) means that O(backup) holds no verified backup or lacks O(database).
+    - V(not-empty) means that the cluster has O(database), or without that option any database.
     - V(member-silent) means that a member of the cluster is down, V(shards-missing) that the restore left out shards.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_backup).
   returned: failure, unless it is about the files of the backup
@@ -89,12 +107,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.restore import restore
 
-ARGUMENTS = arguments(backup={"type": "path", "required": True})
+ARGUMENTS = arguments(backup={"type": "path", "required": True}, database={"type": "str"}, replication={"type": "int"})
 
 
 def main():
     # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENTS, required_by={"replication": ["database"]}, supports_check_mode=True)
     meta = local_meta_node(module.params)
     run(module, lambda: restore(module.params, meta, run_command, time.time, time.sleep, module.check_mode))
 

@@ -15,7 +15,7 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
 
@@ -65,6 +65,10 @@ class InfluxdCtl(object):
                 reason="no-command",
             )
         self.options = ["-strategy", "full"] if "strategy" in options else ["-full"] if "full" in options else []
+        if params.get("database"):
+            # The vendor's migration guide has -portable, its command reference does not.
+            replicas = ["-newrf", str(params["replication"])] if params["replication"] else []
+            self.options = (["-portable"] if "portable" in options else []) + ["-db", os_path(params["database"])] + replicas
         self._command = [command] + self.options
 
     def require_usable(self, meta, path):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores a verified backup into an empty cluster with influxd-ctl, and checks that every shard is present."""
+"""Restores a verified backup of a cluster, or of one database of InfluxDB OSS, with influxd-ctl, and checks that every shard is present."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,10 +16,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import read_marker
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
+    read_manifest,
+    read_marker,
+    unpack_meta,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import PAUSE, POLLS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -35,37 +40,71 @@ RECORD = "restored.json"
 def restore(params, meta, run_command, clock, sleep, check_mode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool) -> Found
     """Return the result of influxdb_cluster_restore. meta: the MetaNode to query; clock: seconds since 1970."""
-    directory = os_path(params["backup"])
-    marker = _verified_marker(directory)
+    directory, database = os_path(params["backup"]), params["database"]
+    if database and check_mode and not os.path.exists(directory):
+        marker = {"manifest": "", "written": []}  # type: Found  # influxdb_backup takes none in check mode
+    else:
+        marker = _portable_marker(directory, database) if database else _verified_marker(directory, KIND)
     manifest = os.path.join(directory, os_path(marker["manifest"]))
     program = InfluxdCtl(params, run_command, "restore")
-    program.require_usable(meta, manifest)
+    source = directory if database else manifest
+    program.require_usable(meta, source)
     peers = meta.status()["peers"]
-    moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(clock()))
+    moment = _timestamp(clock())
     wanted = [shard for shard in marker["written"] if (shard["expires"] or "9") > moment]
     result = {"manifest": path_text(manifest), "databases": sorted({shard["database"] for shard in wanted}), "shards": len(wanted)}
     record = read_json(os.path.join(directory, RECORD))
     found = meta.shards()
     if record.get("meta_nodes") == peers and not missing(wanted, found):
         return dict(result, changed=False, restored_at=record["restored_at"])
-    _require_empty(found)
+    _require_empty([shard for shard in found if not database or shard["database"] == database])
     _require_all_up(meta.members())
+    _require_enterprise(meta.members())
     if check_mode:
         return dict(result, changed=True, restored_at=None)
-    program.run(manifest, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again")
+    program.run(source, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again")
     _wait(wanted, meta, sleep)
     record = {"meta_nodes": peers, "restored_at": int(clock())}
     write_json(os.path.join(directory, RECORD), record, durable=True)
     return dict(result, changed=True, restored_at=record["restored_at"])
 
 
-def _verified_marker(directory):
-    # type: (str) -> Found
-    marker = read_marker(directory, KIND)
+def _timestamp(seconds):
+    # type: (float) -> str
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
+
+
+def _portable_marker(directory, database):
+    # type: (str, str) -> Found
+    """Describe one database in a backup of influxdb_backup as the marker of influxdb_cluster_backup would."""
+    marker = _verified_marker(directory, "portable")
+    manifest = read_manifest(directory, list(marker["files"]), dict)
+    metastore = unpack_meta(os.path.join(directory, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
+    policies = {one["name"]: one["retention_policies"] for one in metastore["databases"]}.get(database)
+    if policies is None:
+        raise FleetError("{0} has no database {1}".format(path_text(directory), database), remedy="correct database", reason="no-backup")
+    archived = {entry["shardID"] for entry in manifest["files"] or []}.difference(marker["empty"])
+    written = [
+        {
+            "database": database,
+            "retention_policy": policy["name"],
+            "start": _timestamp(group["start_ns"] // 10**9),
+            "expires": policy["duration_ns"] and _timestamp((group["end_ns"] + policy["duration_ns"]) // 10**9),
+        }
+        for policy in policies
+        for group in policy["shard_groups"]
+        if archived.intersection(group["shards"]) and not group["deleted_ns"]
+    ]
+    return {"manifest": [name for name in marker["files"] if name.endswith(".manifest")][0], "written": written}
+
+
+def _verified_marker(directory, kind):
+    # type: (str, str) -> Found
+    marker = read_marker(directory, kind)
     if marker is None:
         raise FleetError(
             "{0} holds no backup that was verified".format(path_text(directory)),
-            "the dest of influxdb_cluster_backup",
+            "the dest of influxdb_cluster_backup" if kind == KIND else "the dest of influxdb_backup",
             "correct backup, or make one with that module",
             reason="no-backup",
         )
@@ -105,6 +144,13 @@ def _require_all_up(members):
             "start them, or wait a minute if they were just started",
             reason="member-silent",
         )
+
+
+def _require_enterprise(members):
+    # type: (List[Found]) -> None
+    """InfluxDB Cluster accepts the shards of a restore and gives them no owner (observed with influxd restore)."""
+    if any(is_open_cluster(member["version"]) for member in members):
+        raise FleetError("InfluxDB Cluster cannot restore a backup", "InfluxDB Enterprise", "use influxdb_transfer", reason="no-command")
 
 
 def _wait(wanted, meta, sleep):

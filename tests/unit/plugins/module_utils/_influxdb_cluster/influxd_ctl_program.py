@@ -26,6 +26,7 @@ MANIFEST = STAMP + ".manifest"
 BACKUP_OPTIONS = {"1.1": "db from rp shard", "1.2": "db from full rp shard", "1.8": "db from full rp shard strategy"}
 RESTORE_OPTIONS = {"1.1": "db list newdb newrf newrp rp shard", "1.2": "db full list newdb newrf newrp rp shard"}
 RESTORE_OPTIONS["1.8"] = RESTORE_OPTIONS["1.2"]
+RESTORE_OPTIONS["guide"] = RESTORE_OPTIONS["1.2"] + " portable"  # only the migration guide has this option
 
 PARAMS = {
     "program": "/usr/bin/influxd-ctl",
@@ -58,6 +59,8 @@ class Cluster(object):
         self.release = release
         self.leader = "meta1:8089"
         self.silent = []
+        self.version = "1.8.10-c1.8.10"
+        self.restores = WRITTEN
         self.does, self.result = True, None
         self.insists = False
         self.ran = []
@@ -69,7 +72,7 @@ class Cluster(object):
 
     def members(self):
         return [
-            {"address": name + ":8088", "kind": "data", "version": None if name in self.silent else "1.8.10-c1.8.10"}
+            {"address": name + ":8088", "kind": "data", "version": None if name in self.silent else self.version}
             for name in ("data1", "data2")
         ]
 
@@ -99,5 +102,5 @@ class Cluster(object):
 
     def _restore(self):
         if self.does:
-            self.held = [dict(copy.deepcopy(one), id=one["id"] + 100) for one in WRITTEN] + [OWN]
+            self.held = [dict(copy.deepcopy(one), id=one["id"] + 100) for one in self.restores] + [OWN]
         return self.result or Result(0, "Restoring meta data... Done. Restored in 9.585639ms, 9 shards mapped\n", "")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restoring a verified backup into an empty cluster."""
+"""Restoring a verified backup into an empty cluster, and one database of InfluxDB OSS into any."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import backup as server_backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.restore import restore
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_cluster.influxd_ctl_program import (
@@ -36,16 +37,17 @@ def folder(tmp_path):
     return str(tmp_path / "east")
 
 
-def put(cluster, folder, check_mode=False, now=NOW):
+def put(cluster, folder, check_mode=False, now=NOW, **options):
     """Return the module's result and the time it waited."""
     slept = []
-    return restore(dict(PARAMS, backup=folder), cluster, cluster, lambda: now, slept.append, check_mode), len(slept)
+    params = dict(dict(PARAMS, backup=folder, database=None, replication=None), **options)
+    return restore(params, cluster, cluster, lambda: now, slept.append, check_mode), len(slept)
 
 
-def refused(reason, cluster, folder):
+def refused(reason, cluster, folder, **options):
     for check_mode in (True, False):
         with pytest.raises(FleetError) as caught:
-            put(cluster, folder, check_mode)
+            put(cluster, folder, check_mode, **options)
         assert caught.value.facts.get("reason") == reason
     assert cluster.ran == []
     return str(caught.value)
@@ -158,3 +160,61 @@ def test_data_expired_since_the_backup_is_not_missing(folder):
     cluster.shards = lambda: looks.pop(0)
     found = put(cluster, folder, now=NOW + 3600)[0]
     assert (found["shards"], found["changed"]) == (8, True)
+
+
+@pytest.fixture
+def portable(tmp_path):
+    """A verified backup of InfluxDB OSS with the databases app and metrics."""
+    params = {"kind": "portable", "program": "influxd", "host": "old:8088", "timeout": 60, "verify_only": False, "data_dir": None}
+    server_backup.backup(dict(params, dest=str(tmp_path / "oss"), databases=[], shards=[]), Cluster(), lambda: NOW, False)
+    return str(tmp_path / "oss")
+
+
+def target(release="1.8"):
+    """A cluster with another database, in which a restore creates the shards of metrics."""
+    cluster = Cluster([shard(1, "other", "autogen")], release)
+    starts = [("keep", "2020-07-13"), ("keep", "2020-07-20"), ("keep", "2020-07-27"), ("one_week", "2026-11-21")]
+    cluster.restores = [shard(number, "metrics", policy, start=start + "T00:00:00Z") for number, (policy, start) in enumerate(starts)]
+    return cluster
+
+
+@pytest.mark.parametrize("release, options", [("1.8", []), ("guide", ["-portable"])])
+def test_one_database_is_restored_once_beside_others(portable, release, options):
+    cluster = target(release)
+    results = [put(cluster, portable, check_mode, database="metrics", replication=2)[0] for check_mode in (True, False, False)]
+    assert [(one["changed"], one["databases"], one["shards"]) for one in results] == [(new, ["metrics"], 4) for new in (True, True, False)]
+    assert [argv[3:] for argv in cluster.ran] == [["restore"] + options + ["-db", "metrics", "-newrf", "2", portable]]
+
+
+def test_an_existing_database_is_never_restored_over(portable):
+    assert "databases: metrics" in refused("not-empty", Cluster(WRITTEN[:1]), portable, database="metrics")
+
+
+def test_a_database_that_the_backup_lacks_is_refused(portable):
+    assert "no database nosuch" in refused("no-backup", target(), portable, database="nosuch")
+
+
+def test_influxdb_cluster_gets_no_restore_from_an_enterprise_binary(portable):
+    cluster = target()
+    cluster.version = "1.8.11-c1.2.0"
+    assert "InfluxDB Cluster cannot" in refused("no-command", cluster, portable, database="metrics")
+
+
+def test_check_mode_checks_the_cluster_before_the_backup_exists(tmp_path):
+    cluster, absent = target(), str(tmp_path / "absent")
+    assert put(cluster, absent, True, database="metrics")[0]["changed"]
+    with pytest.raises(FleetError, match="no backup"):
+        put(cluster, absent, database="metrics")
+    cluster.insists = True
+    with pytest.raises(FleetError, match="require authentication"):
+        put(cluster, absent, True, database="metrics")
+    assert cluster.ran == []
+
+
+def test_a_shard_of_the_database_may_be_missing_only_after_it_expired(portable):
+    cluster = target()
+    cluster.restores = [one for one in cluster.restores if one["retention_policy"] == "keep"]
+    with pytest.raises(FleetError, match=r"1 of 4 shards are not in the cluster: metrics\.one_week"):
+        put(cluster, portable, database="metrics")
+    cluster.held = []
+    assert put(cluster, portable, now=NOW + 9 * 86400, database="metrics")[0]["shards"] == 3
