@@ -108,7 +108,8 @@ def _service_directories(state_dir, given):
 def _decide(items, state_dir, used, remove_newer_data):
     # type: (List[leftovers.Item], str, Dict[str, str], bool) -> None
     """Give each item that must stay its reason."""
-    is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in (journal.NAME, "swap.json", RECORD))
+    records = (journal.NAME, "swap.json", "influxdb_to_enterprise.json", RECORD)
+    is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in records)
     for item in items:
         if not is_state_dir:
             item.kept = "no change is recorded in {0}".format(path_text(state_dir))

@@ -90,6 +90,14 @@ def test_removes_leftovers_and_newer_data_only_on_request(node):
     assert sorted(os.listdir(node.path(""))) == ["data", "data2.dbfleet-newer-1", "state"]
 
 
+def test_the_backup_of_a_migration_that_was_killed_while_staging_is_removed(node):
+    """Such a node has no journal yet."""
+    node.root.join("state").remove()
+    node.write("state/influxdb_to_enterprise.json", {"made": ["db"]})
+    node.write("state/stage/restore/run-1/s1.tar.gz")
+    assert [item["kind"] for item in node.clean()["removed"]] == ["staged"]
+
+
 def test_newer_metadata_survives_the_next_attempt(node):
     node.write(NEWER[0])
     node.clean()
