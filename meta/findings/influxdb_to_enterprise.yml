@@ -79,6 +79,14 @@ peer-unchecked:
   severity: blocker
   meaning: "Join: Ansible cannot reach a cluster node to check name resolution, disk space or its configuration."
   action: Make it reachable, or check these yourself.
+restore-unavailable:
+  severity: error
+  meaning: "`influxdb_to_enterprise_influxd_ctl` is set, but the method, a version, the binary or the meta nodes do not allow a restore."
+  action: Correct what the message names, or unset the variable.
+restore-untested:
+  severity: warning
+  meaning: "Databases will be restored with `influxd-ctl`, which is not tested on InfluxDB Enterprise."
+  action: Disable anti-entropy on the data nodes, and try it on a test cluster.
 service-unchecked:
   severity: blocker
   meaning: "The server or a data node does not report its access rules and jobs, so they cannot be compared."

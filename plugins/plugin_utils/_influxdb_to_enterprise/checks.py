@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import BACKUP_KINDS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise import service
@@ -21,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
     Finding,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 
 def against_the_move(
@@ -30,11 +33,13 @@ def against_the_move(
     users: Facts | None = None,
     down: Sequence[str] = (),
     observed: Facts | None = None,
+    restore: Facts | None = None,
 ) -> list[Finding]:
     """Return the preflight findings that both methods share.
 
     cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
-    check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings.
+    check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings,
+    and for restore _restore_findings.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
@@ -52,6 +57,7 @@ def against_the_move(
     return [
         *found,
         *_database_findings(move, dry_run),
+        *(_restore_findings(move, restore) if restore else []),
         *_user_findings(dry_run, users or {}),
         *(service.cluster_findings(move, dry_run["databases"], observed) if observed else []),
         *(
@@ -73,6 +79,30 @@ def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
     message = f"These databases already exist in the cluster: {some(others)}"
     remedy = "drop them there, or accept that the data is merged"
     return [finding("database-exists", "blocker", message, remedy)]
+
+
+def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:
+    """Return the findings about influxd-ctl restore.
+
+    restore has the databases to restore, the server's version, joins, and dry_run: influxdb_cluster_restore in check mode.
+    """
+    versions = [version for version in (restore["version"], move["release"]) if version]
+    too_old = [version for version in versions if release(version) < BACKUP_KINDS["portable"]]
+    problem = ""
+    if restore["joins"]:
+        problem = "The method join does not restore backups"
+    elif is_open_cluster(move["release"]):
+        problem = f"The target is InfluxDB Cluster {move['release']}, which cannot restore a backup"
+    elif too_old:
+        problem = f"A restore needs 1.5 or later on the server and in the cluster, not {some(too_old)}"
+    elif "msg" in restore["dry_run"]:
+        problem = problem_of(restore["dry_run"]["msg"])
+    if problem:
+        remedy = "correct that, or unset influxdb_to_enterprise_influxd_ctl to migrate without a restore"
+        return [finding("restore-unavailable", "error", problem, remedy)]
+    message = f"influxd-ctl will restore {some(restore['databases'])}. This is not tested on InfluxDB Enterprise"
+    remedy = "disable anti-entropy on the data nodes first, and try it on a test cluster"
+    return [finding("restore-untested", "warning", message, remedy)] if restore["databases"] else []
 
 
 def _user_findings(dry_run: Facts, users: Facts) -> list[Finding]:

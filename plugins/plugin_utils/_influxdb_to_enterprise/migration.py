@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, TypedDict
@@ -41,6 +42,7 @@ class Migration(TypedDict):
     data_hosts: Sequence[str]  # those of them that are in the inventory
     ssl: bool
     copies: int  # the replication factor
+    backup_bytes: Mapping[str, int]  # the largest size of a backup, by selected database that has shards
 
 
 def _cluster_version(cluster: Facts) -> str:
@@ -78,17 +80,22 @@ def moving(
     members = cluster.get("members") or ()
     data = [member for member in members if member["kind"] == DATA]
     server = node["server"] or {"metadata": {"databases": [], "users": []}}
+    metadata = _selected(server["metadata"], options["databases"])
+    sizes: Counter[str] = Counter()
+    for shard in (node.get("shards") or {}).get("shards", ()):
+        sizes[shard["database"]] += shard["bytes"] + shard["wal_bytes"]
     return {
         "api": dict(api),
         "error": None if node["server"] else node["config_error"] or node["api"]["message"],
         "note": read_note(note),
         "stopped": bool(read_note(note).get("stopping")) and not node["server"] and not node["config_error"],
-        "metadata": _selected(server["metadata"], options["databases"]),
+        "metadata": metadata,
         "release": _cluster_version(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
         "data_hosts": [host for address, host in members_of(cluster, hosts, hostvars).items() if address],
         "ssl": speaks_https(cluster),
         "copies": replication_factor(options["replication"], len(data)),
+        "backup_bytes": {one["name"]: sizes[one["name"]] for one in metadata["databases"] if one["name"] in sizes},
     }
 
 

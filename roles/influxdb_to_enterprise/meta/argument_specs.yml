@@ -54,6 +54,12 @@ argument_specs:
         type: str
         choices: [keep, overwrite]
         default: keep
+      influxdb_to_enterprise_influxd_ctl:
+        description:
+          - For V(copy) into InfluxDB Enterprise, the path of C(influxd-ctl) on the server. If set, each database that the cluster lacks is
+            backed up and restored before the values are copied and compared. Not tested on InfluxDB Enterprise.
+        type: str
+        default: ""
       influxdb_to_enterprise_ssl:
         description: Whether the meta nodes use HTTPS. For data nodes this is detected.
         type: bool
@@ -87,7 +93,8 @@ argument_specs:
   stage:
     short_description: Prepare the migration
     description:
-      - V(copy) creates the metadata in the cluster. V(join) stages the packages and the configuration. Sets C(fleet_staged_detail).
+      - V(copy) restores backups if requested, and creates the metadata in the cluster. V(join) stages the packages and the configuration.
+      - Sets C(fleet_staged_detail).
     author: dbfleet contributors
     options: *options
   upgrade:

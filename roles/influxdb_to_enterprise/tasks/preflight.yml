@@ -23,13 +23,28 @@
       ansible.builtin.include_tasks: service.yml
       when: __influxdb_to_enterprise_is_serving
 
+    - name: Check whether influxd-ctl can restore into the cluster
+      ansible.builtin.include_tasks: restore.yml
+      vars:
+        influxdb_to_enterprise_dry_run: true
+        __influxdb_to_enterprise_database: "{{ influxdb_to_enterprise_to_restore[0] }}"
+      when: influxdb_to_enterprise_to_restore | length > 0
+
     - name: Record the findings
       ansible.builtin.set_fact:
+        fleet_node: "{{ fleet_node | combine({'disk_needed': influxdb_to_enterprise_to_restore
+          | map('extract', influxdb_to_enterprise_move.backup_bytes) | max} if influxdb_to_enterprise_to_restore else {}) }}"
         fleet_findings: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('against_the_move', __influxdb_to_enterprise_cluster,
           __influxdb_to_enterprise_metadata | default({}), __influxdb_to_enterprise_users | default({}),
           [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else [],
-          __influxdb_to_enterprise_observed if __influxdb_to_enterprise_is_serving else none) }}"
+          __influxdb_to_enterprise_observed if __influxdb_to_enterprise_is_serving else none,
+          __influxdb_to_enterprise_restore if influxdb_to_enterprise_influxd_ctl else none) }}"
       vars:
+        __influxdb_to_enterprise_restore:
+          databases: "{{ influxdb_to_enterprise_to_restore }}"
+          version: "{{ fleet_node.version }}"
+          joins: "{{ influxdb_to_enterprise_joins }}"
+          dry_run: "{{ __influxdb_to_enterprise_restored | default({}) }}"
         __influxdb_to_enterprise_observed:
           server: "{{ __influxdb_to_enterprise_server_service }}"
           data_nodes: "{{ __influxdb_to_enterprise_services.results }}"

@@ -41,6 +41,12 @@ influxdb_to_enterprise_connection:
   timeout: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_timeout | default(30) }}"
 influxdb_to_enterprise_secret: "{{ influxdb_to_enterprise_first_host.influxdb_enterprise_shared_secret | default('') }}"
 
+# The databases for influxd-ctl restore. The backup is in stage, which cleanup empties, and no run uses that of another.
+influxdb_to_enterprise_to_restore: "{{ influxdb_to_enterprise_move.backup_bytes | reject('in', __influxdb_to_enterprise_metadata.databases) | list
+  if influxdb_to_enterprise_influxd_ctl and __influxdb_to_enterprise_metadata.databases is defined else [] }}"
+influxdb_to_enterprise_backup_dir: "{{ fleet_state_dir }}/stage/restore/{{ hostvars['localhost'].fleet_run.id }}"
+influxdb_to_enterprise_meta_node: "{{ __influxdb_to_enterprise_cluster.meta_nodes | selectattr('reached') | first }}"
+
 # The method join. Once a join has begun, its record on the host outranks the variables.
 influxdb_to_enterprise_join: "{{ __influxdb_to_enterprise_progress.join | default({}) }}"
 influxdb_to_enterprise_joins: "{{ influxdb_to_enterprise_method == 'join' or influxdb_to_enterprise_join | length > 0 }}"

@@ -214,3 +214,28 @@ def test_namesakes_with_another_password_are_listed_with_their_gains(access: str
     [found] = checks.against_the_move(move(), CLUSTER, trial, {"identical": ["copied"]}, (), observed)
     assert (found["id"], found["severity"]) == ("user-exists", severity)
     assert found["message"].endswith("server's: reader (gains READ on metrics)")
+
+
+def test_only_selected_databases_with_shards_get_a_backup() -> None:
+    shards = [{"database": name, "bytes": 100, "wal_bytes": 5} for name in ("_internal", "app", "app")]
+    node = {**NODE, "shards": {"shards": shards}}
+    assert (move(node)["backup_bytes"], move(node, databases=["metrics"])["backup_bytes"]) == ({"app": 210}, {})
+
+
+@pytest.mark.parametrize(
+    ("target", "changes", "severity", "words"),
+    [
+        ("1.11.9-c1.11.9", {}, "warning", "will restore app. This is not tested on InfluxDB Enterprise"),
+        ("1.11.9-c1.11.9", {"databases": []}, None, ""),
+        ("1.11.9-c1.11.9", {"joins": True}, "error", "join"),
+        ("1.11.9-c1.11.9", {"version": "1.4.3"}, "error", "not 1.4.3"),
+        ("1.11.9-c1.11.9", {"dry_run": {"msg": "No such file. What to do: x"}}, "error", "No such file"),
+        ("1.3.9-c1.3.9", {}, "error", "not 1.3.9-c1.3.9"),
+        ("1.8.11-c1.2.0", {"databases": []}, "error", "InfluxDB Cluster"),
+    ],
+)
+def test_restore_findings(target: str, changes: dict[str, Any], severity: str | None, words: str) -> None:
+    cluster = {**CLUSTER, "versions": {target: []}}
+    restore = {"databases": ["app"], "version": "1.8.10", "joins": False, "dry_run": {"changed": True}, **changes}
+    found = checks.against_the_move(move(cluster=cluster), cluster, NOTHING, restore=restore)
+    assert [(one["severity"], words in one["message"]) for one in found] == ([(severity, True)] if severity else [])
