@@ -90,7 +90,7 @@ class Resumer(Reconnecting):
                     if progress.get("series_done") and "resume" in result
                     else ""
                 )
-                self.say(format_progress({**progress, **rate}) + queried)
+                self.show(format_progress({**progress, **rate}) + queried)
             if progress:
                 checkpoint.save(result.get("resume"))
             if "resume" not in result:

@@ -56,6 +56,7 @@ class Migration:
         dirs = {name: str(getattr(self.source, name)) for name in ("meta_dir", "data_dir", "wal_dir")}
         nodes = [{"host": node.host, "port": node.port} for node in self.nodes]
         own = {"data_nodes": nodes, "state_dir": str(self.directory), "patience": 5, "settle": 0}
+        own["backup_port"] = self.target.rpc_port
         return {**defaults, **dirs, **own, **options}
 
     def metadata(self, passwords=None, write_limits=False):

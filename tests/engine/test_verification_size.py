@@ -10,10 +10,10 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, serving, verify
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, outline, tsm_file
 from dbfleet_lab.shell import wait_until
 
 HOSTS, WEEK = 3000, 7 * 86400 * 10**9
@@ -98,7 +98,7 @@ def test_a_large_shard_is_counted_as_stored_and_says_so(server, change, monkeypa
     change.check()
     change.restart()
     assert change.verify()["before"]["values"] == VALUES
-    monkeypatch.setattr(verify, "MERGED_BLOCKS", 10)
+    monkeypatch.setattr(outline, "MERGED_BLOCKS", 10)
     record = change.verify()
     assert record["before"]["values"] == VALUES + 1
     assert "In 2 large shards, a value that was overwritten" in record["notes"][1]

@@ -29,13 +29,6 @@ MEGABYTE = 10**6
 ARGUMENTS = {"workers": {"type": "int", "default": 0}, "bandwidth": {"type": "float", "default": 0}}  # type: Dict[str, Dict[str, Any]]
 
 
-def validate(params):
-    # type: (Dict[str, Any]) -> None
-    for name in sorted(ARGUMENTS):
-        if params[name] < 0:
-            raise FleetError("{0} is {1}".format(name, params[name]), "a positive number, or 0 for no limit")
-
-
 def idle_cores():
     # type: () -> int
     """Return how many of the cores that this process may use are idle, from 1 to MOST."""
@@ -53,9 +46,11 @@ def _idle_seconds():
 class Throttle(object):
     """Sleeps as needed to stay below a rate in MB per second; 0 is no limit. Time spent on other work saves up at most a second."""
 
-    def __init__(self, rate):
-        # type: (float) -> None
-        self._rate = rate * MEGABYTE
+    def __init__(self, rate, shares=1):
+        # type: (float, int) -> None
+        if rate < 0:
+            raise FleetError("bandwidth is {0}".format(rate), "MB per second, or 0 for no limit", reason="source")
+        self._rate = rate * MEGABYTE / shares
         self._due = time.time()
 
     def add(self, size):

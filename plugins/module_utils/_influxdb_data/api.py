@@ -116,7 +116,7 @@ class Api(object):
     def _response(self, text, database):
         # type: (str, Optional[str]) -> Iterator[bytes]
         """A chunked response is not cut off at max-row-limit. Versions before 0.13 accept only GET."""
-        form = urlencode({"q": to_bytes(text), "db": to_bytes(database or ""), "chunked": "true", "epoch": "ns"})
+        form = self._form(text, database)
         connection = self._probe.connection(self._timeout)
         try:
             if self.version < [0, 13]:
@@ -132,6 +132,11 @@ class Api(object):
                 chunk = response.read(1 << 16)
         finally:
             connection.close()
+
+    @staticmethod
+    def _form(text, database):
+        # type: (str, Optional[str]) -> str
+        return urlencode({"q": to_bytes(text), "db": to_bytes(database or ""), "chunked": "true", "epoch": "ns"})
 
     def _unreachable(self, why):
         # type: (str) -> FleetError

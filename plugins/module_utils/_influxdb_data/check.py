@@ -90,11 +90,11 @@ class Check(job.Job):
             return {"columns": sum(1 for _column in live.columns())}
         if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may answer from a replica
             probes = ScreeningProbes(live, self._served)
-            found = Search(self, task, "screening").run(probes)
+            found = Search(self.api, self.dirs, task, self.pause, "screening").run(probes)
             if not found["counts"] and not found["skipped"]:
                 self._served |= probes.names
                 return found
-        return Search(self, task).run(Probes(live))
+        return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
 
     def _conflict(self, path, live):
         # type: (str, Outline) -> str

@@ -89,7 +89,8 @@ class Job(object):
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
-        workers.validate(params)
+        if params["workers"] < 0:
+            raise FleetError("workers is {0}".format(params["workers"]), "a number of processes, or 0 for no limit")
         self.params = params
         self.dirs = snapshot.directories(params)
         self.backup_dir = os_path(params["backup_dir"])
@@ -185,7 +186,7 @@ class Job(object):
         todo = [task for task in self.state["tasks"] if task[0] not in self.state["results"]]
         is_large = len(todo) > 1 and sum(task[1] or 0 for task in todo) > PARALLEL_BYTES
         count = min(len(todo), self.params["workers"] or workers.MOST, workers.idle_cores()) if is_large else 1
-        throttle = workers.Throttle(self.params["bandwidth"] / count)
+        throttle = workers.Throttle(self.params["bandwidth"], count)
 
         def work(item):
             # type: (List[Any]) -> Tuple[str, Dict[str, Any], Any]

@@ -43,11 +43,12 @@ class Search(object):
     have, with an example; skipped, the sentences for what could not be queried; unqueryable.
     """
 
-    def __init__(self, work, task, name="search"):
-        # type: (job.Job, Any, str) -> None
-        self._job = work
+    def __init__(self, api, dirs, task, pause, name="search"):
+        # type: (Any, Dict[str, str], Any, float, str) -> None
+        self._dirs = dirs
+        self._pause = pause
         self._task = task
-        self._queries = serving.ShardQueries(work.api, *to_text(task.path).split(os.sep)[:2])
+        self._queries = serving.ShardQueries(api, *to_text(task.path).split(os.sep)[:2])
         self.found = task.memo.setdefault(name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""})
 
     def run(self, probes, relevant=lambda failures: failures):
@@ -73,7 +74,7 @@ class Search(object):
         self.found["unqueryable"] = self.found.get("unqueryable") or probes.unqueryable
         suspects = {failure.series for failure in relevant(self._queries.take_failures())}
         stored = set()  # type: Set[bytes]
-        failures = [one for one, _writes in job.persistent(lambda: self._failures(suspects, stored), self._job.pause)] if suspects else []
+        failures = [one for one, _writes in job.persistent(lambda: self._failures(suspects, stored), self._pause)] if suspects else []
         for failure in relevant(failures):
             name = to_native(failure.measurement)
             self.found["counts"][name] = self.found["counts"].get(name, 0) + 1
@@ -88,7 +89,7 @@ class Search(object):
     def _failures(self, suspects, stored):
         # type: (Set[bytes], Set[bytes]) -> List[Tuple[serving.Failure, int]]
         """Pair each failure with how often the WAL mentions its timestamp, so that a point that clients keep rewriting does not persist."""
-        with Shard(self._job.dirs, os_path(self._task.path)) as live:
+        with Shard(self._dirs, os_path(self._task.path)) as live:
             view = _Series(live, suspects)
             probes = list(Probes(view).since(b""))
             stored.update(probe.series for probe in probes)

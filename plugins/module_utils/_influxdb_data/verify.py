@@ -29,10 +29,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.com
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import AS_STORED, Outline
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
 
 try:
@@ -41,7 +41,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAX_DIFFERENCES = 50
-MERGED_BLOCKS = 100000
 FORMER_CAP = 100
 """Baselines without unserved_names have only the number of failures in each measurement, and stopped counting here."""
 
@@ -153,7 +152,7 @@ class Verification(job.Job):
             if not queries:
                 return []
             known = "".join(baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines)
-            found = Search(self, task).run(Probes(outline), serving.newly_unserved(known))
+            found = Search(self.api, self.dirs, task, self.pause).run(Probes(outline), serving.newly_unserved(known))
         result.update((name, found.get(name)) for name in ("skipped", "unqueryable", "deleted", "deleted_example"))
         worse = found["counts"]
         for counts in [one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one]:
@@ -164,18 +163,9 @@ class Verification(job.Job):
 
     def _count(self, task, outline, holder):
         # type: (Any, Outline, Optional[snapshot.Snapshot]) -> None
-        """Only a merge shows which values of several files are the same point, and that is affordable for a small shard alone."""
-        entries = holder.files(task.path) if holder else {}
-        known = {name: entry for name, entry in entries.items() if "values" in entry}
-        counts = [(known.get(one.name) or task.examine(one, True))["values"] for one in outline.files]
-        is_small = sum(one.index_bytes() for one in outline.files) // tsm_file.ENTRY.size + outline.logged <= MERGED_BLOCKS
-        is_exact = len(counts) == 1 and outline.is_immutable()
-        if None in counts or (is_small and not is_exact):
-            with Shard(holder.dirs if holder else self.dirs, os_path(task.path)) as shard:
-                windows = (window for _key, parts in shard.columns() for window in column.windows(parts))
-                task.memo["count"] = {"values": sum(column.count(sides[0], start, end) for start, end, sides in windows)}
-        else:
-            task.memo["count"] = {"values": sum(counts) + outline.logged, "as_stored": int(not is_exact)}
+        known = {name: entry for name, entry in (holder.files(task.path) if holder else {}).items() if "values" in entry}
+        values, is_exact = outline.count([(known.get(one.name) or task.examine(one, True))["values"] for one in outline.files])
+        task.memo["count"] = {"values": values, "as_stored": int(not is_exact)}
 
     def policy(self, path):
         # type: (str) -> Dict[str, Any]
@@ -276,8 +266,7 @@ class Verification(job.Job):
             unchanged = plural(len(shards) - total["by_value"], "shard")
             record["notes"].append("{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"]))
         if total["as_stored"]:
-            note = "In {0}, a value that was overwritten or deleted counts until a compaction removes it"
-            record["notes"].append(note.format(plural(total["as_stored"], "large shard")))
+            record["notes"].append(AS_STORED.format(plural(total["as_stored"], "large shard")))
         if total["deleted"] or total["overwritten"]:
             deleted = plural(total["deleted"], "value")
             record["notes"].append("While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares every value in the source's files with what each data node returns."""
+"""Compares the source's files with what each data node returns: by value, or by checksum if they were sent as files."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -39,8 +39,6 @@ OPTIONS = dict(
     settle={"type": "float", "default": 15},
 )
 
-EXPIRY_MARGIN = 60
-"""Values that expire within so many seconds are not compared: the target's clock may be ahead."""
 COUNTED = (tally.MISSING, tally.DIFFERENT, tally.EXTRA, tally.UNSENT)
 
 
@@ -67,12 +65,12 @@ class Comparison(job.Job):
 
     def process(self, span):
         # type: (Any) -> None
-        times, version = self.times(span, EXPIRY_MARGIN), self.version(span)
+        times, version = self.times(span, job.EXPIRY_MARGIN), self.version(span)
         self._has_expired = self._has_expired or times[0] > max(span.first, self.source.first)
         if times[0] > times[1]:
             return
         both, verified = self._version_of_both(span, version), self.state.read("verified/" + span.key)
-        if both and verified.get("version") == both:
+        if both and verified.get("version") == both and (self.params["method"] == "auto" or "files" not in verified["tally"]):
             self._total.merge(Tally(verified["tally"]))
             return
         try:
@@ -105,10 +103,13 @@ class Comparison(job.Job):
     def _compare(self, span, times, version):
         # type: (Any, Tuple[int, int], str) -> Tally
         baseline = self.state.baseline(span)
-        is_as_sent = (baseline.version, baseline.times, baseline.held_back) == (version, times, 0)
+        may_be_intact = baseline.files and baseline.version == version and self.params["method"] == "auto"
+        if may_be_intact and self.files.is_intact(span, baseline.files) and self.files.is_served(span):
+            return Tally.of_files(baseline.files["values"], baseline.files["is_exact"])
+        is_as_sent = (baseline.version, baseline.times, baseline.held_back) == (version, times, 0) and not baseline.files
         if is_as_sent and not self._unequal(span, times, baseline.digests):
             return _counted(Tally(), baseline.digests)
-        with Content(span) as content:
+        with Content(span, self.advance) as content:
             found = Tally()
             stored = digests.of(content.chunks(times[0], times[1], hold_back=functools.partial(_hold_back, found, span)))
             _counted(found, stored)

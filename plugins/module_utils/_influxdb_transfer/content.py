@@ -42,8 +42,10 @@ SHADOWED = "a newer shard that overlaps this one has another value at the same t
 class Content(object):
     """A consistent view of a span, as a context manager."""
 
-    def __init__(self, span):
-        # type: (Any) -> None
+    def __init__(self, span, advance=lambda _done: None):
+        # type: (Any, Callable[[int], None]) -> None
+        """advance(bytes) receives how much of the TSM files' blocks has been read."""
+        self._advance = advance
         self._shards = [Shard(span.dirs, path) for path in span.paths]
         self._hold_back = _ignore  # type: Callable[[str, List[Value]], None]
 
@@ -91,6 +93,7 @@ class Content(object):
             )
             for chunk in _interleaved(fields):
                 yield chunk
+            self._advance(sum(source.bytes_read for shard in self._shards for source in shard.files))
 
     def _field(self, names, columns, first, last, obstacle):
         # type: (Chunk, List[Any], int, int, str) -> Iterator[Chunk]

@@ -15,17 +15,19 @@ from multiprocessing.pool import ThreadPool
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.workers import Throttle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.files import Files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes, retried
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Source, checksum
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.target import Target
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import SPILL_DIRECTORY
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -36,6 +38,9 @@ OPTIONS = dict(
     retention_policy={"type": "str"},
     start={"type": "str"},
     end={"type": "str"},
+    method={"type": "str", "choices": ["auto", "values"], "default": "auto"},
+    backup_port={"type": "int"},
+    bandwidth={"type": "float", "default": 0},
     accept={"type": "list", "elements": "str", "default": []},
     patience={"type": "int", "default": 600},
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
@@ -46,6 +51,8 @@ OPTIONS = dict(
 
 PROGRESS = {"shards_total": 0, "shards_done": 0, "bytes_total": 0, "bytes_done": 0, "shard": None}  # type: Dict[str, Any]
 REPORT_INTERVAL = 1.0
+EXPIRY_MARGIN = 60
+"""Values that expire within so many seconds are not compared: the target's clock may be ahead."""
 
 
 class Job(object):
@@ -58,6 +65,8 @@ class Job(object):
     def __init__(self, params, state):
         # type: (Dict[str, Any], Any) -> None
         self.params, self.state = params, state
+        self.throttle = Throttle(params["bandwidth"])
+        self.files = Files(self)
         self.accepted = {name.strip() for name in params["accept"]}
         self.servers = connection.targets(params, "data_nodes")
         self.source = Source(params)
@@ -71,6 +80,7 @@ class Job(object):
         self.due = []  # type: List[Any]
         self._reported = time.time()
         self._pool = None  # type: Any
+        self._span_bytes = (0, 0)
 
     @staticmethod
     def results():
@@ -121,19 +131,38 @@ class Job(object):
         self._pool = ThreadPool(len(self.readers))
         try:
             for span in self.due:
-                if self.state.is_cancelled():
-                    raise FleetError("The {0} was superseded by a later run".format(self.NAME), reason="interrupted")
-                self.record["shard"] = span.name
-                if time.time() - self._reported >= REPORT_INTERVAL:
-                    self._reported = time.time()
-                    self.state.write(self.RECORD, self.record)
+                self._stop_if_cancelled()
+                self.record["shard"], self._span_bytes = span.name, (self.record["bytes_done"], span.bytes)
+                self.advance(0)
                 self.process(span)
-                self.record.update(shard=None, shards_done=self.record["shards_done"] + 1)
-                self.record["bytes_done"] += span.bytes
+                self.record.update(shard=None, shards_done=self.record["shards_done"] + 1, bytes_done=sum(self._span_bytes))
         finally:
             self._pool.terminate()
             for reader in self.readers:
                 reader.close()
+
+    def advance(self, done):
+        # type: (int) -> None
+        """Report the bytes of the current span that are done."""
+        if time.time() - self._reported >= REPORT_INTERVAL:
+            self._stop_if_cancelled()
+            before, size = self._span_bytes
+            self._reported, self.record["bytes_done"] = time.time(), max(self.record["bytes_done"], before + min(done, size))
+            self.state.write(self.RECORD, self.record)
+
+    def _stop_if_cancelled(self):
+        # type: () -> None
+        if self.state.is_cancelled():
+            raise FleetError("The {0} was superseded by a later run".format(self.NAME), reason="interrupted")
+
+    def retried(self, action, *arguments):
+        # type: (Callable[..., Any], *Any) -> Any
+        return retried(lambda: action(*arguments), self.params["patience"])
+
+    def parallel(self, action, items):
+        # type: (Callable[[Any], Any], List[Any]) -> List[Any]
+        """Use a thread for each data node."""
+        return list(self._pool.map(action, items))
 
     def version(self, span):
         # type: (Any) -> str
@@ -151,4 +180,4 @@ class Job(object):
     def served(self, readers, place, selections):
         # type: (List[Reader], Any, List[Any]) -> List[Dict[bytes, Any]]
         """Return the digests of each node, which are queried in parallel."""
-        return list(self._pool.map(lambda reader: reader.digests(place, selections), readers))
+        return self.parallel(lambda reader: reader.digests(place, selections), readers)

@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import re
+import time
 
 try:
     from urllib.parse import urlencode
@@ -18,9 +19,11 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -87,20 +90,21 @@ class Nodes(object):
 
     def await_handoff(self):
         # type: () -> bool
-        """Wait, within the patience, until all nodes respond and have delivered their queued writes. Return whether it had to wait."""
-        deadline, waited = self._clock() + self._patience, False
-        while self._is_queuing() and self._clock() < deadline:
+        """Wait until all nodes respond and have delivered their queued writes, or make no progress. Return whether it had to wait."""
+        deadline, queued, waited = Deadline(self._patience, self._clock), self._queued(), False
+        while queued and deadline.left():
+            deadline.observe(-queued)
             self._sleep(QUEUE_PAUSE)
-            waited = True
+            queued, waited = self._queued(), True
         return waited
 
-    def _is_queuing(self):
-        # type: () -> bool
+    def _queued(self):
+        # type: () -> float
         try:
             rows = [row for node in self._clients for row in _rows(node.url, QUEUES, node.send("GET", _query_path(QUEUES)))]
         except FleetError as error:
-            return bool(error.facts["reason"] == "unreachable")
-        return any(row.get("queueBytes", row.get("queueDepth")) for row in rows)
+            return float("inf") if error.facts["reason"] == "unreachable" else 0
+        return float(sum(row.get("queueBytes", row.get("queueDepth")) or 0 for row in rows))
 
     def turn(self):
         # type: () -> None
@@ -150,6 +154,21 @@ class Nodes(object):
                 reason="busy",
             )
         return reply
+
+
+def retried(action, patience, reset=lambda: None):
+    # type: (Callable[[], Any], float, Callable[[], None]) -> Any
+    """Repeat an action while a node is down or has no free query slot. reset() follows each failure."""
+    deadline, pauses = time.time() + patience, iter(PAUSES)
+    while True:
+        try:
+            return action()
+        except FleetError as error:
+            reset()
+            is_transient = error.facts.get("reason") == "unreachable" or BUSY.search(str(error))
+            if not is_transient or time.time() >= deadline:
+                raise
+        time.sleep(next(pauses, PAUSES[-1]))
 
 
 def rejected(url, text):

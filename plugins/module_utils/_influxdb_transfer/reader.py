@@ -23,16 +23,16 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY, QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import digests, line_protocol, msgpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import CHUNK_SIZE, Chunk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import (
     FORM,
-    PAUSES,
     SERVER,
     Nodes,
     rejected,
+    retried,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
@@ -157,17 +157,7 @@ class Reader(object):
 
     def _retried(self, action):
         # type: (Callable[[], Any]) -> Any
-        """Repeat an action while the node is down or has no free query slot."""
-        deadline, pauses = time.time() + self._patience, iter(PAUSES)
-        while True:
-            try:
-                return action()
-            except FleetError as error:
-                self.close()
-                is_transient = error.facts.get("reason") == "unreachable" or BUSY.search(str(error))
-                if not is_transient or time.time() >= deadline:
-                    raise
-            time.sleep(next(pauses, PAUSES[-1]))
+        return retried(action, self._patience, self.close)
 
     def _enforce_series_limit(self, database, name, tags):
         # type: (str, bytes, Any) -> None

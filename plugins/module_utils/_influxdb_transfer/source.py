@@ -16,11 +16,12 @@ import os
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import storage_files
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -70,14 +71,8 @@ class Span(object):
     def files(self):
         # type: () -> List[Tuple[str, int, int]]
         """Return name, size and modification time of the files with content. Every write and delete changes the result."""
-        found = []
-        for directory in [os.path.join(self.dirs[part], path) for path in self.paths for part in ("wal", "data")]:
-            for name in list_dir(directory):
-                is_storage = name.endswith((tsm_file.SUFFIX, tombstones.SUFFIX, wal.SUFFIX))
-                info = status(os.path.join(directory, name), True) if is_storage else None
-                if info and info.st_size:
-                    found.append((path_text(name), info.st_size, int(info.st_mtime * 1000)))
-        return found
+        found = [pair for path in self.paths for pair in storage_files(self.dirs, path)]
+        return [(path_text(os.path.basename(path)), info.st_size, int(info.st_mtime * 1000)) for path, info in found]
 
 
 class Source(object):
@@ -110,6 +105,13 @@ class Source(object):
     def selects(self, place):
         # type: (Place) -> bool
         return place.database in self.databases and self._policy in (None, place.policy)
+
+    def is_cold(self, span):
+        # type: (Span) -> bool
+        """Return whether a span is one whole shard, which is selected in full and has all its values in TSM files."""
+        is_whole = len(span.ids) == 1 and Extent(span.first, span.last, span.ids[0]) in self.extents[span.place]
+        is_selected = self.first <= span.first and span.last <= self.last
+        return is_whole and is_selected and all(name.endswith(tsm_file.SUFFIX) for name, _size, _time in span.files())
 
     def gaps(self, place, others):
         # type: (Place, List[Extent]) -> List[Span]

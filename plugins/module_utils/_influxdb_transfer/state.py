@@ -29,8 +29,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Baseline = collections.namedtuple("Baseline", ["version", "times", "held_back", "digests", "deleted"])
-"""A span as it was last transferred. deleted: by measurement, the latest copied timestamp that the source no longer has."""
+Baseline = collections.namedtuple("Baseline", ["version", "times", "held_back", "digests", "deleted", "files"])
+"""A span as it was last transferred. deleted: by measurement, the latest copied timestamp that the source no longer has.
+
+files: instead of digests, what was sent as files; see files.py.
+"""
 
 
 class State(object):
@@ -57,7 +60,7 @@ class State(object):
 
     def cancel(self, seconds):
         # type: (float) -> bool
-        """Stop the running job after its current shard. Return whether it has ended within that time."""
+        """Stop the running job soon. Return whether it has ended within that time."""
         deadline = time.time() + seconds
         while os.path.exists(self.lock.path) and not self.lock.is_free():
             if time.time() >= deadline:
@@ -84,10 +87,10 @@ class State(object):
         # type: (Any) -> Baseline
         saved = self.read("sent/" + span.key)
         if not saved:
-            return Baseline(None, None, 0, {}, {})
+            return Baseline(None, None, 0, {}, {}, {})
         digests = {binascii.unhexlify(name): Digest(*one) for name, one in saved["digests"].items()}
         deleted = {binascii.unhexlify(name): last for name, last in saved["deleted"].items()}
-        return Baseline(saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted)
+        return Baseline(saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted, saved.get("files", {}))
 
     def save_baseline(self, span, baseline):
         # type: (Any, Baseline) -> None

@@ -11,6 +11,7 @@ __metaclass__ = type
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import unsent
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import AS_STORED
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -28,6 +29,7 @@ KINDS = (
 )
 """Each kind with its description and the id that accepts it."""
 EXPECTED = (RECOMPUTED, NEWER)
+BY_CHECKSUM = "{0} matched by checksum on every replica, with one value of each series and field queried; {1} compared value by value"
 NAMED = 20
 """Measurements that are named for each kind. All are counted."""
 
@@ -38,6 +40,12 @@ class Tally(object):
     def __init__(self, data=None):
         # type: (Optional[Dict[str, Any]]) -> None
         self.data = data or {"values": 0, "counts": {}, "named": {}}  # type: Dict[str, Any]
+
+    @classmethod
+    def of_files(cls, values, is_exact):
+        # type: (int, bool) -> Tally
+        """Return the tally of one shard that matches by checksum."""
+        return cls({"values": values, "counts": {}, "named": {}, "files": 1, "as_stored": int(not is_exact)})
 
     def count(self, kind):
         # type: (str) -> int
@@ -56,7 +64,8 @@ class Tally(object):
 
     def merge(self, other):
         # type: (Tally) -> None
-        self.data["values"] += other.data["values"]
+        for total in set(other.data).intersection(("values", "files", "as_stored")):
+            self.data[total] = self.data.get(total, 0) + other.data[total]
         for kind, named in other.data["named"].items():
             self.data["counts"][kind] = self.count(kind) + other.count(kind)
             for where, (count, example) in sorted(named.items()):
@@ -76,6 +85,10 @@ class Tally(object):
                 notes.append("Accepted as {0}: {1}".format(waiver, text))
             else:
                 (notes if kind in EXPECTED else differences).append(text + (" [{0}]".format(waiver) if waiver else ""))
+        if self.data.get("files"):
+            notes.append(BY_CHECKSUM.format(plural(self.data["files"], "shard"), shards - self.data["files"]))
+        if self.data.get("as_stored"):
+            notes.append(AS_STORED.format(plural(self.data["as_stored"], "large shard")))
         values = self.data["values"]
         # Accepted losses make the comparison partial, so that no report claims that all data has moved.
         is_waived = bool(self.count(UNSENT)) and unsent.ACCEPT in accepted

@@ -35,7 +35,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 
 try:
-    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -62,8 +62,8 @@ class Transfer(job.Job):
     @staticmethod
     def results():
         # type: () -> Dict[str, Any]
-        counts = ["stored_values", "expired_values", "refused_values", "conflicting_values"]
-        return dict(dict.fromkeys(counts, 0), refused=[], deleted=[], unread=[])
+        counts = ["stored_values", "expired_values", "refused_values", "conflicting_values", "shards_as_files"]
+        return dict(dict.fromkeys(counts, 0), files_obstacle="", refused=[], deleted=[], unread=[])
 
     def __init__(self, params, state):
         # type: (Dict[str, Any], Any) -> None
@@ -72,11 +72,19 @@ class Transfer(job.Job):
         super(Transfer, self).__init__(params, state)
         self._overwrites = params["conflicts"] == "overwrite"
         self._writer = None  # type: Any
-        self._expired = 0
+        self._expired = self._in_files = 0
         self._in_flight = []  # type: List[Tuple[Any, Baseline, unsent.Unsent]]
         self._unsaved = []  # type: List[Tuple[Any, Dict[str, Any]]]
         self._saved_at = time.time()
         self.plan(self.source.spans, [span for span in self.source.spans if self._is_due(span)])
+        cold = [span for span in self.due if self._may_use_files(span)]
+        self.record["files_obstacle"] = self.files.replicas(cold[0]).obstacle if cold else ""
+
+    def _may_use_files(self, span):
+        # type: (Any) -> bool
+        """A small shard is faster by value."""
+        is_current = self.times(span, job.EXPIRY_MARGIN)[0] <= span.last
+        return self.params["method"] == "auto" and span.bytes > SMALL_SPAN and is_current and self.source.is_cold(span)
 
     def _is_due(self, span):
         # type: (Any) -> bool
@@ -91,7 +99,7 @@ class Transfer(job.Job):
         if not self.state.read("began"):
             self.state.write("began", {"time": int(time.time() * BILLION)}, durable=True)
         self._restore_shard_duration()
-        self._writer = Writer(self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep)
+        self._writer = Writer(self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep, self.throttle.add)
         try:
             super(Transfer, self).work()
             self._settle()
@@ -108,8 +116,10 @@ class Transfer(job.Job):
         version, left_out = self.version(span), unsent.Unsent(span.place, self.state.unsent_file(span))
         self._writer.begin(span.place, left_out.add)
         try:
-            with Content(span) as content:
-                baseline = self._transfer(span, content, left_out)
+            baseline = self._transfer_files(span, version) if self._may_use_files(span) else None
+            if not baseline:
+                with Content(span, self.advance) as content:
+                    baseline = self._transfer(span, content, left_out)
             self._in_flight.append((span, baseline._replace(version=version, held_back=left_out.held_back), left_out))
         except (Damaged, QueryFailed) as error:
             self.record["unread"].append("Shard {0}: {1}".format(span.name, error))
@@ -133,20 +143,38 @@ class Transfer(job.Job):
         self._in_flight = []
         self._count()
 
+    def _transfer_files(self, span, version):
+        # type: (Any, str) -> Optional[Baseline]
+        def prepare():
+            # type: () -> bool
+            self._use_shard_duration(span)
+            length = span.last + 1 - span.first
+            return length == self.target.policies[span.place].shard_duration and (span.first - YEAR_ONE) % length == 0
+
+        self._settle()
+        baseline = self.files.transfer(span, version, prepare)
+        self._writer.ignore_failures(self.target.nodes)
+        return baseline
+
+    def count_files(self, values):
+        # type: (int) -> None
+        self._in_files += values
+        self.record["shards_as_files"] += 1
+
     def _transfer(self, span, content, left_out):
         # type: (Any, Content, unsent.Unsent) -> Baseline
         first, last = self.times(span)
         if first > max(span.first, self.source.first):
             self._expired += content.count(max(span.first, self.source.first), min(first - 1, last))
         if first > last:
-            return Baseline(None, (first, last), 0, {}, {})
+            return Baseline(None, (first, last), 0, {}, {}, {})
         chunks = content.chunks(first, last, hold_back=left_out.add)
         if not self.target.shards(span) and self.target.is_empty(span.place, first, last):
             self._use_shard_duration(span)
-            return Baseline(None, (first, last), 0, digests.of(self._send(chunk) for chunk in chunks), {})
+            return Baseline(None, (first, last), 0, digests.of(self._send(chunk) for chunk in chunks), {}, {})
         stored = digests.of(chunks)
         readers = [reader for reader in self.readers if reader.is_up()] or self.readers
-        return Baseline(None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored))
+        return Baseline(None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored), {})
 
     def _send(self, chunk):
         # type: (Any) -> Any
@@ -156,7 +184,7 @@ class Transfer(job.Job):
     def _complete(self, span, content, readers, times, stored):
         # type: (Any, Content, List[Any], Tuple[int, int], Dict[bytes, Any]) -> Dict[bytes, int]
         """Send what any node lacks. Return Baseline.deleted."""
-        previous = self.state.baseline(span)
+        previous = self._previous(span, readers[0])
         served = self.served(readers, span.place, [(name,) + times for name in sorted(set(stored) | set(previous.digests))])
         sizes = narrowing.unequal(stored, served)
         absent = {name for name in sizes if all(node[name] == digests.EMPTY for node in served)}
@@ -179,6 +207,15 @@ class Transfer(job.Job):
         if deleted != previous.deleted:
             self.record["deleted"].append(span.name)
         return deleted
+
+    def _previous(self, span, reader):
+        # type: (Any, Any) -> Baseline
+        """Files have no digests. As long as the target has exactly those files, it returns what they hold."""
+        previous = self.state.baseline(span)
+        if not (previous.files and previous.version and self.files.is_intact(span, previous.files)):
+            return previous
+        found = reader.digests(span.place, [(name,) + previous.times for name in sorted(reader.measurements(span.place.database))])
+        return previous._replace(digests={name: digest for name, digest in found.items() if digest and digest.values})
 
     def _untouched(self, span, readers, previous, names):
         # type: (Any, List[Any], Baseline, Iterable[bytes]) -> Set[bytes]
@@ -208,7 +245,7 @@ class Transfer(job.Job):
 
     def _count(self):
         # type: () -> None
-        self.record.update(stored_values=self._writer.stored, expired_values=self._expired + self._writer.expired)
+        self.record.update(stored_values=self._writer.stored + self._in_files, expired_values=self._expired + self._writer.expired)
 
     def _checkpoint(self):
         # type: () -> None

@@ -96,8 +96,10 @@ class Writer(object):
     used_handoff: whether some replicas may have their values only in the queues of other nodes.
     """
 
-    def __init__(self, servers, connections, patience, clock, sleep):
-        # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any]) -> None
+    def __init__(self, servers, connections, patience, clock, sleep, step=lambda _size: None):
+        # type: (List[Dict[str, Any]], int, float, Callable[[], float], Callable[[float], Any], Callable[[int], None]) -> None
+        """step(bytes) precedes each request, and may wait."""
+        self._step = step
         self.stored = self.expired = 0
         self._batch = Batch(None, None)
         self.used_handoff = False
@@ -114,6 +116,11 @@ class Writer(object):
             self._threads.append(threading.Thread(target=self._work, args=(nodes,)))
             self._threads[-1].daemon = True
             self._threads[-1].start()
+
+    def ignore_failures(self, nodes):
+        # type: (Nodes) -> None
+        """Forget the failed remote writes so far, which were not this writer's."""
+        self._failing(nodes)
 
     def begin(self, place, on_refusal):
         # type: (Any, Callable[[str, List[Value]], None]) -> None
@@ -166,6 +173,7 @@ class Writer(object):
     def _submit(self):
         # type: () -> None
         if self._batch.count:
+            self._step(self._batch.size)
             self._jobs.put(self._batch)
             self._batch = Batch(self._batch.place, self._batch.on_refusal)
 

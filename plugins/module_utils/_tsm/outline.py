@@ -8,17 +8,19 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor
 
 try:
-    from typing import Any, Dict, Iterator, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 REMEMBERED = 200000
 """Names that are kept in memory at most. Forgetting one only adds a key."""
+MERGED_BLOCKS = 100000
+AS_STORED = "In {0}, a value that was overwritten or deleted counts until a compaction removes it"
 WAL_TYPES = {b"\1": b"\0", b"\2": b"\1", b"\3": b"\2", b"\4": b"\3", b"\5": b"\4"}
 """The types of the WAL in the numbering of TSM files."""
 
@@ -32,11 +34,26 @@ class Outline(Shard):
     def __init__(self, dirs, path):
         # type: (Dict[str, str], str) -> None
         super(Outline, self).__init__(dirs, path)
+        self._place = dirs, path
         self.logged = 0
         self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
         self._types = {}  # type: Dict[int, bytes]
         self._logged_series = {}  # type: Dict[int, Set[bytes]]
         self._logged_fields = {}  # type: Dict[bytes, Set[bytes]]
+
+    def count(self, by_file):
+        # type: (List[Any]) -> Tuple[int, bool]
+        """Return the number of values, given what TsmFile.check returned for each file, and whether each point counts only once.
+
+        Only a merge shows which stored values are the same point or are deleted, and that is affordable for a small shard alone.
+        """
+        is_small = sum(one.index_bytes() for one in self.files) // tsm_file.ENTRY.size + self.logged <= MERGED_BLOCKS
+        is_exact = len(by_file) == 1 and self.is_immutable()
+        if None not in by_file and (is_exact or not is_small):
+            return sum(by_file) + self.logged, is_exact
+        with Shard(*self._place) as shard:
+            windows = (window for _key, parts in shard.columns() for window in column.windows(parts))
+            return sum(column.count(sides[0], start, end) for start, end, sides in windows), True
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None

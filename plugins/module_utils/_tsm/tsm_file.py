@@ -55,6 +55,7 @@ class TsmFile(object):
         self.path = path
         self.name = os.path.basename(path)
         self._stream = io.open(path, "rb")  # noqa: SIM115 (open until close)
+        self.bytes_read = 0
         self.status = os.fstat(self._stream.fileno())
         self._index_end = self.status.st_size - FOOTER.size
         try:
@@ -106,9 +107,10 @@ class TsmFile(object):
     def read(self, offset, size):
         # type: (int, int) -> bytes
         """Return stored blocks with their checksums."""
-        if size <= CHECKSUM.size or offset + size > self._index_start:
+        if offset + size > self._index_start:
             raise Damaged(self.path, "its index points outside the data")
         self._stream.seek(offset)
+        self.bytes_read += size
         return self._stream.read(size)
 
     def block(self, offset, size):
@@ -116,7 +118,7 @@ class TsmFile(object):
         """Return the content of a block after checking its CRC."""
         stored = self.read(offset, size)
         data = stored[4:]
-        if not stored.startswith(CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF)):
+        if not data or not stored.startswith(CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF)):
             raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset))
         return bytearray(data)
 
@@ -143,12 +145,12 @@ class TsmFile(object):
         crc32, checksum, end = zlib.crc32, CHECKSUM.unpack_from, offsets[-1] + sizes[-1]
         for offset, size in zip(offsets, sizes):
             at = offset - base
-            if at < 0 or at + size > length or size <= 4:
-                data, base, at = self.read(offset, max(size, min(CHUNK, end - offset)) if size > 4 else size), offset, 0
+            if at < 0 or at + size > length:
+                data, base, at = self.read(offset, max(size, min(CHUNK, end - offset))), offset, 0
                 length = len(data)
                 _extend_digest(state, data, base)
             block = data[at + 4 : at + size]
-            if crc32(block) & 0xFFFFFFFF != checksum(data, at)[0]:
+            if not block or crc32(block) & 0xFFFFFFFF != checksum(data, at)[0]:
                 self.block(offset, size)
             if not block.startswith(times, 1):
                 try:
