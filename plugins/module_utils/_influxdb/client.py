@@ -256,11 +256,11 @@ def documents(pieces):
 def _complete_documents(text):
     # type: (str) -> Tuple[List[Any], str]
     """Return the complete documents and the remaining text."""
-    found = []
+    found, decoder = [], json.JSONDecoder()
     text = text.lstrip()
     while text:
         try:
-            document, end = json.JSONDecoder().raw_decode(text)
+            document, end = decoder.raw_decode(text)
         except ValueError:
             break
         found.append(document)

@@ -83,13 +83,17 @@ class Api(object):
             for values in series.get("values") or []
         ]
 
-    def series(self, text, database):
-        # type: (str, Optional[str]) -> Iterator[Dict[str, Any]]
-        """Yield the series of the response. While all query slots are taken, the query is repeated."""
+    def series(self, text, database, chunked=True):
+        # type: (str, Optional[str], bool) -> Iterator[Dict[str, Any]]
+        """Yield the series of the response. While all query slots are taken, the query is repeated.
+
+        A response in one piece costs both sides less, but is silently cut off at max-row-limit.
+        """
+        form = urlencode({"q": to_bytes(text), "db": to_bytes(database or ""), "chunked": "true" if chunked else "false", "epoch": "ns"})
         deadline = time.time() + self._timeout
         while True:
             try:
-                for result in self._results(text, database):
+                for result in self._results(self._response(form), chunked):
                     for series in result.get("series") or []:
                         yield series
                 return
@@ -98,10 +102,10 @@ class Api(object):
                     raise
             time.sleep(0.05)
 
-    def _results(self, text, database):
-        # type: (str, Optional[str]) -> Iterator[Dict[str, Any]]
+    def _results(self, pieces, chunked):
+        # type: (Iterator[bytes], bool) -> Iterator[Dict[str, Any]]
         try:
-            for found in documents(self._response(text, database)):
+            for found in documents(pieces if chunked else [b"".join(pieces)]):
                 for result in [one for document in found for one in [document] + document.get("results", [])]:
                     if result.get("error"):
                         raise QueryFailed(result["error"])
@@ -113,10 +117,9 @@ class Api(object):
         except (EnvironmentError, HTTPException) as error:
             raise self._unreachable(str(error) or type(error).__name__)
 
-    def _response(self, text, database):
-        # type: (str, Optional[str]) -> Iterator[bytes]
-        """A chunked response is not cut off at max-row-limit. Versions before 0.13 accept only GET."""
-        form = self._form(text, database)
+    def _response(self, form):
+        # type: (str) -> Iterator[bytes]
+        """Versions before 0.13 accept only GET."""
         connection = self._probe.connection(self._timeout)
         try:
             if self.version < [0, 13]:
@@ -132,11 +135,6 @@ class Api(object):
                 chunk = response.read(1 << 16)
         finally:
             connection.close()
-
-    @staticmethod
-    def _form(text, database):
-        # type: (str, Optional[str]) -> str
-        return urlencode({"q": to_bytes(text), "db": to_bytes(database or ""), "chunked": "true", "epoch": "ns"})
 
     def _unreachable(self, why):
         # type: (str) -> FleetError

@@ -27,7 +27,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SIZES = ("inmem_index_bytes", "tsi1_index_bytes", "wal_values")
+SIZES = ("inmem_index_bytes", "wal_values", "series")
 
 
 class Check(job.Job):
@@ -70,12 +70,11 @@ class Check(job.Job):
                 task.examine(source, self.whole)
         with Outline(self.dirs, os_path(task.path)) as live:
             result["files"] = {source.name: task.examine(source, self.whole) for source in live.files}
-            result["size"] = _size(live)
             integrity.check_index(directory)
             if live.incomplete:
                 raise live.incomplete[0]
             found = self._search(task, live)
-            result["conflict"] = self._conflict(task.path, live)
+            result.update(conflict=self._conflict(task.path, live), size=_size(live))
         bad = shards.names(directory, ".tsm.bad")
         result["unserved"] = ["The server set {0} aside as corrupt".format(path_text(os.path.join(directory, name))) for name in bad]
         if found.get("counts"):
@@ -154,7 +153,6 @@ class Check(job.Job):
 
 def _size(shard):
     # type: (Outline) -> Dict[str, int]
-    """Return what the time of a start depends on."""
-    index = sum(source.index_bytes() for source in shard.files)
+    """Return what the time of a start and of the queries depends on."""
     is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
-    return dict(zip(SIZES, (0 if is_tsi1 else index, index if is_tsi1 else 0, shard.logged)))
+    return dict(zip(SIZES, (0 if is_tsi1 else sum(source.index_bytes() for source in shard.files), shard.logged, shard.length)))

@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import base64
+import gc
 import json
 import os
 import time
@@ -49,6 +50,8 @@ PAUSE = 0.5
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
 CHECKPOINT_LIFETIME = 24 * 3600
+ALLOCATIONS_PER_COLLECTION = 200000
+"""A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
 PARALLEL_BYTES = 4 << 20
 """Less is not worth a second process."""
 
@@ -131,6 +134,7 @@ class Job(object):
         # type: () -> Dict[str, Any]
         """Work for about params["interval"] seconds, or to the end if that is 0."""
         begun = time.time()
+        gc.set_threshold(ALLOCATIONS_PER_COLLECTION)
         try:
             self._load()
             self._work(begun + (self.params["interval"] or float("inf")))

@@ -94,18 +94,28 @@ class Probes(object):
         # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]
         if not points:
             return []
-        if UNSPEAKABLE.search(series.decode("utf-8", "replace")):
+        text = series.decode("utf-8", "replace")
+        if UNSPEAKABLE.search(text):
             self.unqueryable += 1
             return []
-        measurement, pairs = keys.parse_series(series)
-        tags = tuple(sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value))
+        measurement, tags = _names(series, text)
         found = []
         for (time, is_first), stored in points.items():
-            named = {field.decode("utf-8", "replace"): value for field, value in stored.items()}
-            values = {field: value for field, value in named.items() if not UNSPEAKABLE.search(field)}
+            named = [(field.decode("utf-8", "replace"), value) for field, value in stored.items()]
+            values = {field: value for field, value in named if not UNSPEAKABLE.search(field)}
             self.unqueryable += len(stored) - len(values)
-            found += [Probe(series, measurement.decode("utf-8"), tags, time, values, is_first)] if values else []
+            found += [Probe(series, measurement, tags, time, values, is_first)] if values else []
         return found
+
+
+def _names(series, text):
+    # type: (bytes, str) -> Tuple[str, Tuple[Any, ...]]
+    """Return the measurement and the sorted tags."""
+    if u"\\" not in text:
+        parts = text.split(u",")
+        return parts[0], tuple(sorted([pair[::2] for pair in [part.partition(u"=") for part in parts[1:]] if pair[2]]))
+    measurement, pairs = keys.parse_series(series)
+    return measurement.decode("utf-8"), tuple(sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value))
 
 
 class ScreeningProbes(Probes):

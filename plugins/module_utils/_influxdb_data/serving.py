@@ -11,6 +11,7 @@ __metaclass__ = type
 import collections
 import hashlib
 import itertools
+import operator
 import os
 import re
 
@@ -42,6 +43,7 @@ NAMED_VALUES, PREFIXES = 8, 64
 CONFIRMED_ALONE = 100
 """After so many failures, a measurement gets statements of its own, and a series that they do not return is not queried again."""
 DIGEST = 12
+FIRST, SECOND = operator.itemgetter(0), operator.itemgetter(1)
 
 
 def describe(failure):
@@ -83,6 +85,7 @@ class ShardQueries(object):
         self.failures = []  # type: List[Failure]
         self.limited = set()  # type: Set[str]
         self._api = api
+        self._is_chunked = False
         self._database = database
         self._policy = policy
         self._size = PROBES_PER_REQUEST if api.version >= [1, 0] else PROBES_PER_URL
@@ -122,10 +125,15 @@ class ShardQueries(object):
                     self._query([probe for probe in part if self._is_wanted(probe.measurement)])
                 return
             rows, failing = {}, set()
+        mismatched = [(probe, _mismatches(probe, rows)) for probe in batch]
+        if not self._is_chunked and any(found for _probe, found in mismatched):
+            self._is_chunked = True  # the response may have been cut off
+            self._query(batch)
+            return
+        self._served.update((probe.measurement, field) for probe, found in mismatched if not found for field in probe.values)
         returned = {name[:2] for name in rows} if failing else ()
-        for probe in batch:
-            found = _mismatches(probe, rows)
-            if not found or (probe.measurement in failing and (probe.measurement, probe.tags) not in returned):
+        for probe, found in [pair for pair in mismatched if pair[1]]:
+            if probe.measurement in failing and (probe.measurement, probe.tags) not in returned:
                 self._record(probe, found)
             elif self._is_wanted(probe.measurement):
                 self._query_alone(probe)
@@ -170,7 +178,7 @@ class ShardQueries(object):
         shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
         for probe in batch:
             shape = tuple(sorted(probe.values)), None if probe.is_first else probe.time
-            groups[shape, probe.measurement, tuple(name for name, _value in probe.tags)].append(probe)
+            groups[shape, probe.measurement, tuple(map(FIRST, probe.tags))].append(probe)
         for (shape, measurement, names), members in groups.items():
             tags = {name: sorted({probe.tags[index][1] for probe in members}) for index, name in enumerate(names)}
             shared[shape, self._where(tags), measurement in separate and measurement] += members
@@ -207,8 +215,8 @@ class ShardQueries(object):
         # type: (List[str]) -> Dict[Any, List[Dict[str, Any]]]
         """Return the rows by (measurement, tags, time). Shards that overlap in time may each return one."""
         rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
-        for series in self._api.series(u";".join(statements), self._database) if statements else ():
-            tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
+        for series in self._api.series(u";".join(statements), self._database, self._is_chunked) if statements else ():
+            tags = tuple(sorted(filter(SECOND, (series.get("tags") or {}).items())))
             for values in series.get("values") or []:
                 rows[series.get("name"), tags, values[0]].append(dict(zip(series["columns"], values)))
         return rows
@@ -246,7 +254,7 @@ def _mismatches(probe, rows):
         else:
             is_absent = all(row.get(field) is None for row in found)
             mismatches.append((field, "the server returns nothing" if is_absent else "the server returns another value"))
-    return sorted(mismatches)
+    return mismatches and sorted(mismatches)
 
 
 def _is_served_as(stored, served):

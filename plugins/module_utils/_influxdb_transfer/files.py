@@ -112,7 +112,7 @@ class Files(object):
         for one in source.files:
             if one.name not in by_file:
                 by_file[one.name] = one.check(None, lambda _size: self._job.advance(0))
-            for names, records, _position in one.batches():
+            for names, records in one.batches():
                 size, index_size = cutter.sizes()
                 if size >= ROUND_BYTES or index_size >= ROUND_INDEX_BYTES:
                     yield cutter.take()

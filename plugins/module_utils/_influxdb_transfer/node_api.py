@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import FORM, SERVER, rejected
 
 try:
-    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,10 +29,10 @@ class NodeApi(Api):
         self._timeout = server["timeout"]
         self.version = [1, 5]
 
-    def _response(self, text, database):
-        # type: (str, Optional[str]) -> Iterator[bytes]
+    def _response(self, form):
+        # type: (str) -> Iterator[bytes]
         client = HttpClient(self._server, SERVER)
-        with contextlib.closing(client), client.stream("POST", "/query", self._form(text, database).encode("ascii"), FORM) as response:
+        with contextlib.closing(client), client.stream("POST", "/query", form.encode("ascii"), FORM) as response:
             if response.status in (401, 403):
                 raise rejected(client.url, response.reason)
             for chunk in iter(lambda: response.read(1 << 16), b""):  # pylint: disable=unknown-option-value,use-yield-from

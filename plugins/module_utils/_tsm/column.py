@@ -18,8 +18,8 @@ import struct
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import RANGE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import ENTRY
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
@@ -194,17 +194,37 @@ def count(overlapping, start, end):
 def first_point(column):
     # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
     """Return the earliest timestamp and its value; None if everything is deleted."""
-    if not any(part[2] for part in column):
-        earliest = None  # type: Optional[Block]
-        for source, data, _tombstones in column:
-            for block in [FileBlock(source, ENTRY.unpack_from(data), [])] if source else blocks([(None, data, b"")]):
-                earliest = earliest if earliest and earliest.first < block.first else block
-        return (earliest.first, earliest.first_value()) if earliest else None
+    earliest = None  # type: Any
+    for part in column:
+        if part[2]:
+            break
+        entry = _first_entry(part[1]) if part[0] else _first_logged(part[1])
+        if entry and (earliest is None or entry[0] <= earliest[1][0]):
+            earliest = part[0], entry
+    else:
+        if earliest is None or earliest[0] is None:
+            return earliest and earliest[1]
+        return earliest[1][0], FileBlock(earliest[0], earliest[1], []).first_value()
     for start, end, sides in windows(column):
         found = points(sides[0], start, end)
         if found:
             return min(found.items())
     return None
+
+
+def _first_entry(entries):
+    # type: (bytes) -> Tuple[int, ...]
+    """Of blocks that begin at the same time, the last overrides."""
+    if len(entries) == ENTRY.size:
+        return ENTRY.unpack(entries)
+    firsts = struct.unpack(">" + "q20x" * (len(entries) // ENTRY.size), entries)[::-1]
+    return ENTRY.unpack_from(entries, len(entries) - ENTRY.size * (1 + firsts.index(min(firsts))))
+
+
+def _first_logged(log):
+    # type: (bytes) -> Any
+    values = wal.replay(log)
+    return min(values.items()) if values else None
 
 
 def point_at(column, time):

@@ -13,7 +13,7 @@ import struct
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.snappy import decompress, varint
 
 try:
-    from typing import Any, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,6 +42,19 @@ def count(block):
     if encoding == PACKED:
         return 1 + sum(block[at + 9 : at + length : 8].translate(COUNT_BY_FIRST_BYTE))
     return length // 8
+
+
+def count_all(blocks):
+    # type: (Sequence[bytes]) -> int
+    """Return the number of points in some blocks. Many have the same timestamps, and so the same count."""
+    total, number, end, times = 0, 0, 0, b"none"
+    for block in blocks:
+        if block[1:end] != times:
+            content = bytearray(block)
+            number, end = count(content), sum(varint(content, 1))
+            times = block[1:end]
+        total += number
+    return total
 
 
 def decode(block):

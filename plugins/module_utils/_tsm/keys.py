@@ -36,7 +36,8 @@ def parse_series(series):
 def measurement_of(series):
     # type: (bytes) -> bytes
     """Return the measurement of a series key, with its escapes."""
-    return COMMA.split(series, maxsplit=1)[0] if b"\\" in series else series.partition(b",")[0]
+    name = series.partition(b",")[0]
+    return name if not name.endswith(b"\\") else COMMA.split(series, maxsplit=1)[0]
 
 
 def printable(name):

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, index, keys, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor
 
@@ -19,6 +19,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 REMEMBERED = 200000
 """Names that are kept in memory at most. Forgetting one only adds a key."""
+SHAPES = 100
 MERGED_BLOCKS = 100000
 AS_STORED = "In {0}, a value that was overwritten or deleted counts until a compaction removes it"
 WAL_TYPES = {b"\1": b"\0", b"\2": b"\1", b"\3": b"\2", b"\4": b"\3", b"\5": b"\4"}
@@ -28,14 +29,15 @@ WAL_TYPES = {b"\1": b"\0", b"\2": b"\1", b"\3": b"\2", b"\4": b"\3", b"\5": b"\4
 class Outline(Shard):
     """A column here may lack parts, so it may show a value that a later part overrides.
 
-    logged: the values in the WAL. mixed: the pairs of measurement and field that the columns so far have in two types.
+    logged: the values in the WAL. length: the columns so far, about one for each series.
+    mixed: the pairs of measurement and field that the columns so far have in two types.
     """
 
     def __init__(self, dirs, path):
         # type: (Dict[str, str], str) -> None
         super(Outline, self).__init__(dirs, path)
         self._place = dirs, path
-        self.logged = 0
+        self.logged = self.length = 0
         self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
         self._types = {}  # type: Dict[int, bytes]
         self._logged_series = {}  # type: Dict[int, Set[bytes]]
@@ -47,13 +49,20 @@ class Outline(Shard):
 
         Only a merge shows which stored values are the same point or are deleted, and that is affordable for a small shard alone.
         """
-        is_small = sum(one.index_bytes() for one in self.files) // tsm_file.ENTRY.size + self.logged <= MERGED_BLOCKS
+        is_small = sum(one.index_bytes() for one in self.files) // index.ENTRY.size + self.logged <= MERGED_BLOCKS
         is_exact = len(by_file) == 1 and self.is_immutable()
         if None not in by_file and (is_exact or not is_small):
             return sum(by_file) + self.logged, is_exact
         with Shard(*self._place) as shard:
             windows = (window for _key, parts in shard.columns() for window in column.windows(parts))
             return sum(column.count(sides[0], start, end) for start, end, sides in windows), True
+
+    def columns(self):
+        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        self.length = 0
+        for item in super(Outline, self).columns():
+            self.length += 1
+            yield item
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None
@@ -79,23 +88,31 @@ class Outline(Shard):
 
     def _parts(self, source):
         # type: (Any) -> Iterator[Tuple[bytes, Any]]
-        """A key with tombstones may have no value left, so it does not stand for its series or field."""
+        """A series is usually like an earlier one of its measurement: then only its first key is needed, and the others are skipped.
+
+        A key with tombstones may have no value left, so it does not stand for its series or field.
+        """
         deleted = None if self._deleted[source.name].is_empty() else Cursor(self._deleted[source.name].items())
-        prefix, length, measurement, has_series = b"\0\0\0\0", 0, b"", False
-        seen = set()  # type: Set[bytes]
-        for names, records, _position in source.batches():
-            for key, record in zip(names, records):
-                if not key.startswith(prefix):
-                    series = key.partition(keys.SEPARATOR)[0]
-                    prefix, length, has_series, current = series + keys.SEPARATOR, len(series) + 4, False, keys.measurement_of(series)
-                    measurement, seen = current, seen if current == measurement else set()
-                name = key[length:] + record[:1]
-                if name not in seen:
-                    self._note_type(measurement, name[:-1], name[-1:])
-                elif has_series:
+        measurement, seen, shapes, covered = b"", set(), set(), b""  # type: bytes, Set[bytes], Set[Any], bytes
+        for data, found, _position in source.series():
+            for at, prefix, layout in found:
+                if not (measurement and prefix.startswith(measurement)):
+                    measurement, seen, shapes = keys.measurement_of(prefix[:-4]) + b",", set(), set()
+                if layout in shapes:
+                    key, entries = layout.first.unpack_from(data, at)
+                    covered = prefix
+                    yield key, (source, entries, b"")
                     continue
-                tombstones = deleted.get(key, b"") if deleted else b""
-                if not tombstones:
-                    has_series = True
-                    seen.add(name)
-                yield key, (source, record[3:], tombstones)
+                pairs = layout.pairs.unpack_from(data, at)
+                for name, key, record in zip(layout.names, pairs[0::2], pairs[1::2]):
+                    if name not in seen:
+                        self._note_type(measurement[:-1], name[:-1], name[-1:])
+                    elif covered == prefix:
+                        continue
+                    tombstones = deleted.get(key, b"") if deleted else b""
+                    if not tombstones:
+                        covered = prefix
+                        seen.add(name)
+                    yield key, (source, record[3:], tombstones)
+                if not deleted and len(shapes) < SHAPES:
+                    shapes.add(layout)

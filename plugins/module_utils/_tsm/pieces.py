@@ -11,14 +11,8 @@ __metaclass__ = type
 import struct
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import (
-    CHUNK,
-    ENTRY,
-    FOOTER,
-    HEADER,
-    KEY_LENGTH,
-    RECORD,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, KEY_LENGTH, RECORD
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import CHUNK, FOOTER, HEADER
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -103,7 +97,7 @@ class Cutter(object):
         # type: (Any) -> None
         """Add a block for each field of each measurement in each shard."""
         seen, current = set(), b""  # type: Set[Tuple[int, bytes]], bytes
-        for names, records, _position in source.batches():
+        for names, records in source.batches():
             for shard, key, record in zip(self.shards(names), names, records):
                 series, _separator, field = key.partition(keys.SEPARATOR)
                 if keys.measurement_of(series) != current:

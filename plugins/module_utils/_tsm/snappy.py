@@ -39,29 +39,27 @@ def decompress(data):
     out, end = bytearray(), len(data)
     while at < end:
         tag = data[at]
-        kind, length = tag & 3, (tag >> 2) + 1
-        at += 1
-        if kind == 0:
-            if length > 60:
-                width = length - 60
-                length = struct.unpack("<I", bytes(data[at : at + width]).ljust(4, b"\0"))[0] + 1
-                at += width
-            out += data[at : at + length]
-            at += length
-            continue
-        if kind == 1:
-            length, distance = 4 + (tag >> 2 & 7), tag >> 5 << 8 | data[at]
-            at += 1
-        elif kind == 2:
-            distance = data[at] | data[at + 1] << 8
+        kind = tag & 3
+        if kind == 2:
+            length, distance = (tag >> 2) + 1, data[at + 1] + data[at + 2] * 256
+            at += 3
+        elif kind == 1:
+            length, distance = 4 + (tag >> 2 & 7), (tag >> 5) * 256 + data[at + 1]
             at += 2
+        elif kind == 3:
+            length, distance = (tag >> 2) + 1, struct.unpack("<I", bytes(data[at + 1 : at + 5]))[0]
+            at += 5
         else:
-            distance = struct.unpack("<I", bytes(data[at : at + 4]))[0]
-            at += 4
-        start = len(out) - distance
-        if start < 0 or not distance:
+            start, length = at + 1, (tag >> 2) + 1
+            if length > 60:
+                start += length - 60
+                length = struct.unpack("<I", bytes(data[at + 1 : start]).ljust(4, b"\0"))[0] + 1
+            at = start + length
+            out += data[start:at]
+            continue
+        if not 0 < distance <= len(out):
             raise ValueError("compressed data refers to a position outside itself")
-        out += out[start : start + length] if distance >= length else (out[start:] * (length // distance + 1))[:length]
+        out += out[-distance : length - distance] if distance > length else (out[-distance:] * (length // distance + 1))[:length]
     if at != end or len(out) != size:
         raise ValueError("compressed data does not have its declared size")
     return bytes(out)

@@ -8,15 +8,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import bisect
 import io
 import operator
 import os
 import struct
 import zlib
+from itertools import chain
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged, parsing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.snappy import varint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, Parser
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -27,11 +29,9 @@ SUFFIX = ".tsm"
 HEADER = b"\x16\xd1\x16\xd1\x01"
 DIGEST_OF_HEADER = zlib.crc32(HEADER) & 0xFFFFFFFF
 FOOTER = struct.Struct(">Q")
-ENTRY = struct.Struct(">qqQI")
-"""One block in the index: first and last timestamp, offset, size."""
-KEY_LENGTH, CHECKSUM = struct.Struct(">H"), struct.Struct(">I")
-RECORD = struct.Struct(">BH")
-"""What follows a key in the index: the type and the number of blocks. Then comes an ENTRY for each."""
+CHECKSUM = struct.Struct(">I")
+CRC_TYPE = "i" if zlib.crc32(b"a") < 0 else "I"
+"""Python 2.7 returns signed checksums."""
 CHUNK, INDEX_CHUNK = 1 << 20, 1 << 16
 
 
@@ -83,26 +83,34 @@ class TsmFile(object):
         # type: () -> int
         return self._index_end - self._index_start
 
-    def batches(self, position=0):
-        # type: (int) -> Iterator[Tuple[List[bytes], List[bytes], int]]
-        """Yield keys, the RECORD and entries of each, and the position in the index after them."""
-        previous, size = b"", INDEX_CHUNK
+    def series(self, position=0):
+        # type: (int) -> Iterator[Tuple[bytes, List[Any], int]]
+        """Yield pieces of the index, each with its series as index.Parser returns them, and the position in the index after them."""
+        parser, size = Parser(), INDEX_CHUNK
         while position < self.index_bytes():
             self._stream.seek(self._index_start + position)
-            names, records, used = _parse_index(self._stream.read(min(size, self.index_bytes() - position)))
-            if not names and size < self.index_bytes() - position:
-                size *= 2
-                continue
-            is_sorted = names and previous <= names[0] and names == sorted(names)
-            if not is_sorted or RECORD.unpack_from(max(records))[0] > encoding.UNSIGNED or min(map(len, records)) == RECORD.size:
+            data = self._stream.read(min(size, self.index_bytes() - position))
+            try:
+                found, used = parser.parse(data)
+                if not found and len(data) < size:
+                    raise ValueError("it is truncated")
+            except ValueError:
                 raise Damaged(self.path, "its index is malformed after byte {0}".format(self._index_start + position))
-            previous, position, size = names[-1], position + used, INDEX_CHUNK
-            yield names, records, position
+            position, size = position + used, INDEX_CHUNK if found else 2 * size
+            if found:
+                yield data, found, position
+
+    def batches(self):
+        # type: () -> Iterator[Tuple[List[bytes], List[bytes]]]
+        """Yield keys, and the RECORD and entries of each."""
+        for data, found, _position in self.series():
+            pairs = list(chain.from_iterable([layout.pairs.unpack_from(data, at) for at, _prefix, layout in found]))
+            yield pairs[0::2], pairs[1::2]
 
     def index(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
         """Yield each key with its packed ENTRY records."""
-        return ((key, record[3:]) for names, records, _position in self.batches() for key, record in zip(names, records))
+        return ((key, record[3:]) for names, records in self.batches() for key, record in zip(names, records))
 
     def read(self, offset, size):
         # type: (int, int) -> bytes
@@ -129,35 +137,34 @@ class TsmFile(object):
         step(bytes read) may raise, and a call with the same state then continues. So does digest(), with the bytes that were read here.
         """
         state = {} if state is None else state
-        for names, records, position in self.batches(state.get("position", 0)):
-            entries = b"".join([record[3:] for record in records])
-            numbers = struct.Struct(">" + "qqQI" * (len(entries) // ENTRY.size)).unpack(entries)
-            values = state.get("values", 0) + self._check_blocks(numbers[2::4], numbers[3::4], state)
-            overlaps = state.get("overlaps") or (len(numbers) > 4 * len(names) and _overlap(records, numbers[0::4], numbers[1::4]))
+        for data, found, position in self.series(state.get("position", 0)):
+            by_key = list(chain.from_iterable([layout.entries.unpack_from(data, at) for at, _prefix, layout in found]))
+            entries = b"".join(by_key)
+            numbers = struct.Struct(">" + "16xQI" * (len(entries) // ENTRY.size)).unpack(entries)
+            values = state.get("values", 0) + self._check_blocks(numbers[0::2], numbers[1::2], state)
+            overlaps = state.get("overlaps") or (len(numbers) > 2 * len(by_key) and _overlap(by_key, entries))
             state.update(position=position, values=values, overlaps=overlaps)
-            step(sum(numbers[3::4]))
+            step(sum(numbers[1::2]))
         return None if state["overlaps"] else state["values"]
 
     def _check_blocks(self, offsets, sizes, state):
         # type: (Tuple[int, ...], Tuple[int, ...], Dict[str, Any]) -> int
-        """Blocks follow each other, so they are read together. Most have the timestamps of the one before, and so its count."""
-        data, base, length, total, count, times = b"", 0, 0, 0, 0, b"\xff" * 9
-        crc32, checksum, end = zlib.crc32, CHECKSUM.unpack_from, offsets[-1] + sizes[-1]
-        for offset, size in zip(offsets, sizes):
-            at = offset - base
-            if at < 0 or at + size > length:
-                data, base, at = self.read(offset, max(size, min(CHUNK, end - offset))), offset, 0
-                length = len(data)
-                _extend_digest(state, data, base)
-            block = data[at + 4 : at + size]
-            if not block or crc32(block) & 0xFFFFFFFF != checksum(data, at)[0]:
-                self.block(offset, size)
-            if not block.startswith(times, 1):
-                try:
-                    count, times = encoding.count(bytearray(block)), block[1 : sum(varint(bytearray(block[:11]), 1))]
-                except MALFORMED:
-                    raise Damaged(self.path, "the block at byte {0} is malformed".format(offset))
-            total += count
+        """Blocks usually follow each other, so one format splits many of them, and no Python statement runs for each."""
+        if min(sizes) <= CHECKSUM.size:
+            raise Damaged(self.path, "its index has an empty block")
+        total = 0
+        for start, end in _runs(offsets, sizes):
+            data = self.read(offsets[start], offsets[end - 1] + sizes[end - 1] - offsets[start])
+            formats = {size: "{0}{1}s".format(CRC_TYPE, size - CHECKSUM.size) for size in set(sizes[start:end])}
+            parts = struct.Struct(">" + "".join(map(formats.__getitem__, sizes[start:end]))).unpack(data)
+            if tuple(map(zlib.crc32, parts[1::2])) != parts[0::2]:
+                for offset, size in zip(offsets[start:end], sizes[start:end]):
+                    self.block(offset, size)
+            try:
+                total += encoding.count_all(parts[1::2])
+            except MALFORMED:
+                raise Damaged(self.path, "a block after byte {0} is malformed".format(offsets[start]))
+            _extend_digest(state, data, offsets[start])
         return total
 
     def digest(self, whole, state=None, step=unobserved):
@@ -173,29 +180,22 @@ class TsmFile(object):
         return int(state["digest"])
 
 
-def _parse_index(data):
-    # type: (bytes) -> Tuple[List[bytes], List[bytes], int]
-    """Return the complete keys and records of a piece of the index, and their bytes."""
-    names, records, at, size, number = [], [], 0, len(data), KEY_LENGTH.unpack_from
-    try:
-        while True:
-            middle = at + 2 + number(data, at)[0]
-            end = middle + 3 + 28 * number(data, middle + 1)[0]
-            if end > size:
-                break
-            names.append(data[at + 2 : middle])
-            records.append(data[middle:end])
-            at = end
-    except struct.error:  # the piece ends here
-        pass
-    return names, records, at
+def _runs(offsets, sizes):
+    # type: (Tuple[int, ...], Tuple[int, ...]) -> Iterator[Tuple[int, int]]
+    """Yield the ranges of blocks that follow each other in about one CHUNK."""
+    if tuple(map(operator.add, offsets, sizes))[:-1] != offsets[1:]:
+        edges = list(range(len(offsets)))
+    else:
+        edges = sorted({bisect.bisect_left(offsets, offset) for offset in range(offsets[0], offsets[-1] + 1, CHUNK)})
+    return iter(zip(edges, edges[1:] + [len(offsets)]))
 
 
-def _overlap(records, firsts, lasts):
-    # type: (List[bytes], Tuple[int, ...], Tuple[int, ...]) -> bool
-    start = 0
-    for record in records:
-        end = start + len(record) // ENTRY.size
+def _overlap(by_key, entries):
+    # type: (List[bytes], bytes) -> bool
+    times = struct.Struct(">" + "qq12x" * (len(entries) // ENTRY.size)).unpack(entries)
+    firsts, lasts, start = times[0::2], times[1::2], 0
+    for own in by_key:
+        end = start + len(own) // ENTRY.size
         if any(map(operator.le, firsts[start + 1 : end], lasts[start : end - 1])):
             return True
         start = end

@@ -16,8 +16,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, sorting, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import RANGE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import ENTRY
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.metastore_files import varint
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.damage import examples
 
