@@ -89,6 +89,10 @@ database-name:
   severity: blocker
   meaning: A database name contains a slash or backslash, or is `..`. Versions 0.10 to 1.0 do not find its data after a restart.
   action: Copy the data into another database while the server runs, then drop this one.
+estimate:
+  severity: info
+  meaning: Rough figures for duration, downtime and disk space, from the node's data.
+  action: A rehearsal measures the start on the node itself.
 field-conflict:
   severity: warning
   meaning: A tsi1 shard stores a field in two types. It stops opening if its index is rebuilt.

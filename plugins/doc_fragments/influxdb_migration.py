@@ -69,6 +69,22 @@ options:
   end:
     description: Ignore points after this time (RFC3339).
     type: str
+  method:
+    description:
+      - With V(auto), cold shards are sent as files where the target takes them, and are compared by checksum and by queries.
+      - With V(values), a transfer sends values only, and a comparison reads every value.
+    type: str
+    choices: [auto, values]
+    default: auto
+  backup_port:
+    description:
+      - The port of the backup service (C(bind-address)) of a target that is a single server. Without it, that server gets no files.
+      - The ports of InfluxDB Cluster are found by query.
+    type: int
+  bandwidth:
+    description: The most MB per second of files and uncompressed values that are sent, and of files that are read back. V(0) is no limit.
+    type: float
+    default: 0
   accept:
     description:
       - Findings to accept, by id. Other ids are ignored, so C(fleet_accept) can be passed as it is.

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_compare
-short_description: Compare every value of an InfluxDB server with another server or cluster
+short_description: Compare the data of an InfluxDB server with another server or cluster
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -17,6 +17,8 @@ description:
   - Runs on the node of the source and reads its files. The source may be running or stopped, and its directories may have been moved.
   - Computes a digest per shard and measurement from the files and through each data node. Where digests differ, it finds the values that
     are missing, different or extra in the target.
+  - A shard that was sent as files, and is unchanged on both sides, is instead read back from every replica and compared by checksum. One
+    value of each of its series and fields is queried through each data node.
   - Does not fail on differences; see RV(equal). The next M(dbfleet.upgrade.influxdb_transfer) sends the missing values.
   - Values older than the duration of their retention policy are not compared. Extra values with timestamps after the first transfer, and
     results of continuous queries since then, are reported as notes.

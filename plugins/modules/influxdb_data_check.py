@@ -74,12 +74,17 @@ snapshot:
   description: The snapshot that a change would take, as RV(dbfleet.upgrade.influxdb_snapshot_info#module:next).
   returned: success
   type: dict
+size:
+  description: What the plan's estimates depend on. The series are counted in each shard, and the seconds are those of this check.
+  returned: success
+  type: dict
+  sample: {index_bytes: 220000000, inmem_index_bytes: 220000000, wal_values: 400000, series: 140000, seconds: 8.1}
 baseline:
   description: File checksums and known problems. Save it as C(checked.json) in O(backup_dir) for the snapshot and the verification.
   returned: success
   type: dict
 progress:
-  description: The shards and bytes that were read.
+  description: The shards and bytes that were read, and the series that were queried.
   returned: success
   type: dict
   sample: {shards_done: 156, shards_total: 156, bytes_done: 125829120, bytes_total: 125829120}

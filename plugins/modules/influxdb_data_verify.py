@@ -14,10 +14,10 @@ module: influxdb_data_verify
 short_description: Verify that InfluxDB holds and serves the data of its snapshot
 version_added: 0.1.0
 description:
-  - Compares the server's files with the snapshots that M(dbfleet.upgrade.node_swap) took. A shard either has the same files, by checksum,
-    or is compared value by value.
+  - Compares the snapshots that M(dbfleet.upgrade.node_swap) took with the files that the server had when it began to accept connections.
+    A shard either has the same files, by checksum, or what differs is compared value by value.
   - Queries each series and field of each shard, and the tags of a tsi1 index, within the server's query limits.
-  - What clients and retention changed after the start is reported in the notes and is not a difference.
+  - What clients, compactions and retention change after the start is not a difference.
   - Differences do not fail the task. Runs on the node at low I/O priority and needs only Python there.
 author:
   - dbfleet contributors (@dbfleet)

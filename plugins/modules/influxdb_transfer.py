@@ -16,6 +16,7 @@ author:
 description:
   - Reads the TSM files, tombstones and WAL of an InfluxDB 1.x server on its node, and writes the values over HTTP to a cluster of InfluxDB
     Enterprise or InfluxDB Cluster, or to another server. The source may be running or stopped, and its directories may have been moved.
+  - A cold shard goes to InfluxDB Cluster as files instead, through the cluster port of its owners, if the target has no data for its time.
   - The databases and retention policies must exist on the target and retain data at least as long. Otherwise nothing is sent.
   - Sends only what the target lacks. A value that was corrected on the source replaces its earlier copy, unless clients have changed that
     part of the measurement on the target. Nothing is ever deleted on the target.
@@ -89,6 +90,14 @@ stored_values:
   returned: success
   type: int
   sample: 120000
+shards_as_files:
+  description: Number of shards that were sent as files. RV(stored_values) includes their values.
+  returned: success
+  type: int
+files_obstacle:
+  description: Why the target takes no files, if there were cold shards to send. Otherwise empty.
+  returned: success
+  type: str
 conflicting_values:
   description: Number of values that were not sent because the target has another value.
   returned: success
@@ -161,13 +170,13 @@ progress:
       description: Size of the shards that were finished before this call.
       type: int
     bytes_done:
-      description: Size of the finished shards.
+      description: Size of the finished shards, and of the finished part of the current one.
       type: int
     bytes_per_second:
       description: Average throughput of this call.
       type: int
     seconds_left:
-      description: Estimated remaining time; null until a shard is finished.
+      description: Estimated remaining time; null until there is progress.
       type: int
     shard:
       description: The current shard, null when all are done.

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measure the transfer and the comparison on loopback against influx_inspect export and influx -import.
+"""Measure the transfer and the comparison by value on loopback against influx_inspect export and influx -import.
 
 python3 tests/bench/migration_cost.py OSS_BINARIES CLUSTER_BINARIES
 """
@@ -85,7 +85,7 @@ class Bench:
     def run(self, job, database):
         params = {name: str(getattr(self.source, name)) for name in ("meta_dir", "data_dir", "wal_dir")}
         nodes = [{"host": node.host, "port": node.port} for node in self.nodes]
-        params.update(data_nodes=nodes, databases=[database], state_dir=str(self.directory / database))
+        params.update(data_nodes=nodes, databases=[database], method="values", state_dir=str(self.directory / database))
         command = [self.python, "-c", WORKER, job, json.dumps(params)]
         return json.loads(subprocess.check_output(command, env=self.environment))
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Start the verification benchmark with the collection and the lab importable. See verification.md."""
+"""Start the benchmark that the first argument names, with the collection and the lab importable. See verification.md."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ def bench() -> bool:
     collection = common.copy_tree("bench-verification")
     roots = [common.collections_path(collection), collection / "tests" / "lab", collection / "tests" / "bench"]
     python = venvs.environment("units", "3.11") / "bin" / "python"
-    arguments = ["--directory", str(common.CACHE / "verification-data"), *sys.argv[1:]]
+    arguments = ["--directory", str(common.CACHE / "verification-data"), *sys.argv[2:]]
     environment = {"PYTHONPATH": os.pathsep.join(map(str, roots))}
-    common.run(python, "-m", "dbfleet_bench.verification", *arguments, cwd=Path.cwd(), env=environment)
+    common.run(python, "-m", f"dbfleet_bench.{sys.argv[1]}", *arguments, cwd=Path.cwd(), env=environment)
     return True
 
 

@@ -116,7 +116,7 @@ def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server)
     [
         task("influxdb_to_enterprise", "Save the migration state"),
         "transfer: ",
-        task("influxdb_to_enterprise", "Compare every value with each data node"),
+        task("influxdb_to_enterprise", "Compare the data with each data node"),
     ],
 )
 def test_a_killed_run_resumes(server: Server, words: str) -> None:

@@ -27,7 +27,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SIZES = ("inmem_index_bytes", "wal_values", "series")
+SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
 
 
 class Check(job.Job):
@@ -154,5 +154,6 @@ class Check(job.Job):
 def _size(shard):
     # type: (Outline) -> Dict[str, int]
     """Return what the time of a start and of the queries depends on."""
+    index = sum(source.index_bytes() for source in shard.files)
     is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
-    return dict(zip(SIZES, (0 if is_tsi1 else sum(source.index_bytes() for source in shard.files), shard.logged, shard.length)))
+    return dict(zip(SIZES, (index, 0 if is_tsi1 else index, shard.logged, shard.length)))

@@ -13,7 +13,7 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import restored_users
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import estimates, restored_users
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.records import InfluxNode, Server
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity, Verification
@@ -79,9 +79,8 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
         ),
     )
     found = [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
-    return (
-        found + _method_findings(check["snapshot"], obstacle) + ([] if obstacle else _space_findings(check["snapshot"]))
-    )
+    found += _method_findings(check["snapshot"], obstacle)
+    return found if obstacle else [*found, *_space_findings(check["snapshot"]), *estimates.upgrade(check)]
 
 
 def _space_findings(snapshot: Facts) -> list[Finding]:

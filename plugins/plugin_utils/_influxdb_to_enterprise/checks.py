@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import estimates
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.checks import BACKUP_KINDS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.checks import of_cluster, refused
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.node import DATA
@@ -34,12 +35,13 @@ def against_the_move(
     down: Sequence[str] = (),
     observed: Facts | None = None,
     restore: Facts | None = None,
+    transfer: Facts | None = None,
 ) -> list[Finding]:
     """Return the preflight findings that both methods share.
 
     cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
     check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings,
-    and for restore _restore_findings.
+    and for restore _restore_findings. transfer has the method of influxdb_transfer, and joins.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
@@ -58,6 +60,7 @@ def against_the_move(
         *found,
         *_database_findings(move, dry_run),
         *(_restore_findings(move, restore) if restore else []),
+        *(_estimate(move, transfer) if transfer and not move["note"].get("made") else []),
         *_user_findings(dry_run, users or {}),
         *(service.cluster_findings(move, dry_run["databases"], observed) if observed else []),
         *(
@@ -79,6 +82,11 @@ def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
     message = f"These databases already exist in the cluster: {some(others)}"
     remedy = "drop them there, or accept that the data is merged"
     return [finding("database-exists", "blocker", message, remedy)]
+
+
+def _estimate(move: Migration, transfer: Facts) -> list[Finding]:
+    as_files = transfer["method"] == "auto" and is_open_cluster(move["release"])
+    return [estimates.migration(move["shards"], move["copies"], as_files, transfer["joins"])]
 
 
 def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:

@@ -43,6 +43,7 @@ class Migration(TypedDict):
     ssl: bool
     copies: int  # the replication factor
     backup_bytes: Mapping[str, int]  # the largest size of a backup, by selected database that has shards
+    shards: Sequence[Facts]  # the sizes of their shards
 
 
 def _cluster_version(cluster: Facts) -> str:
@@ -82,7 +83,9 @@ def moving(
     server = node["server"] or {"metadata": {"databases": [], "users": []}}
     metadata = _selected(server["metadata"], options["databases"])
     sizes: Counter[str] = Counter()
-    for shard in (node.get("shards") or {}).get("shards", ()):
+    names = {database["name"] for database in metadata["databases"]}
+    shards = [shard for shard in (node.get("shards") or {}).get("shards", ()) if shard["database"] in names]
+    for shard in shards:
         sizes[shard["database"]] += shard["bytes"] + shard["wal_bytes"]
     return {
         "api": dict(api),
@@ -95,7 +98,8 @@ def moving(
         "data_hosts": [host for address, host in members_of(cluster, hosts, hostvars).items() if address],
         "ssl": speaks_https(cluster),
         "copies": replication_factor(options["replication"], len(data)),
-        "backup_bytes": {one["name"]: sizes[one["name"]] for one in metadata["databases"] if one["name"] in sizes},
+        "backup_bytes": dict(sizes),
+        "shards": [{"bytes": shard["bytes"], "wal_bytes": shard["wal_bytes"]} for shard in shards],
     }
 
 
@@ -163,6 +167,8 @@ def sent(transfer: Facts) -> str:
     copied = f"{plural(transfer['stored_values'], 'value')} of {plural(transfer['progress']['shards_total'], 'shard')} copied"
     others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
     counts = [f"{transfer[key]} {label}" for key, label in others.items() if transfer[key]]
+    counts += [f"{plural(transfer['shards_as_files'], 'shard')} as files"] if transfer.get("shards_as_files") else []
+    counts += [f"no files could be sent ({transfer['files_obstacle']})"] if transfer.get("files_obstacle") else []
     return ", ".join([copied if transfer["changed"] else "nothing new to copy", *counts])
 
 

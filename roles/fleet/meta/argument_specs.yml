@@ -90,7 +90,7 @@ argument_specs:
         type: str
         default: fleet-report in the working directory
       fleet_cache_dir:
-        description: The controller's directory for downloaded packages and cached package metadata.
+        description: The controller's directory for downloaded packages, cached package metadata, and the checkpoints of an interrupted verification.
         type: str
         default: ~/.cache/dbfleet
       fleet_instance:
@@ -108,11 +108,11 @@ argument_specs:
         choices: [metadata, series, points]
         default: points
       fleet_workers:
-        description: The most cores of a node that the check, verification and transfer of InfluxDB's data use. V(0) is the idle ones, up to eight.
+        description: The most cores of a node that the check and verification of InfluxDB's data use. V(0) is the idle ones, up to eight.
         type: int
         default: 0
       fleet_bandwidth:
-        description: The most MB per second that the check and verification read from a node's TSM files, and that a transfer sends. V(0) is no limit.
+        description: The most MB per second that the check and verification read from a node's TSM files, and that a migration moves. V(0) is no limit.
         type: float
         default: 0
       fleet_swap_timeout:

@@ -24,6 +24,8 @@
     timeout: "{{ influxdb_timeout }}"
     ready_timeout: "{{ influxdb_ready_timeout }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
+    workers: "{{ fleet_workers }}"
+    bandwidth: "{{ fleet_bandwidth }}"
     level: "{{ fleet_verify_level }}"
     accept_damage: "{{ 'data-damaged' in fleet_accept }}"
     memory_limit: "{{ __influxdb_tried.memory_limit | default(0) }}"

@@ -5,6 +5,8 @@ influxdb_to_enterprise_databases: []
 influxdb_to_enterprise_replication: 0
 influxdb_to_enterprise_passwords: {}
 influxdb_to_enterprise_conflicts: keep
+influxdb_to_enterprise_transfer: auto
+influxdb_to_enterprise_compare: auto
 influxdb_to_enterprise_influxd_ctl: ""
 influxdb_to_enterprise_ssl: false
 influxdb_to_enterprise_ca_path: ""

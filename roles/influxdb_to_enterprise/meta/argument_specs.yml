@@ -54,6 +54,16 @@ argument_specs:
         type: str
         choices: [keep, overwrite]
         default: keep
+      influxdb_to_enterprise_transfer:
+        description: V(auto) sends cold shards to InfluxDB Cluster as files. V(values) sends and compares everything by value, which is far slower.
+        type: str
+        choices: [auto, values]
+        default: auto
+      influxdb_to_enterprise_compare:
+        description: V(auto) verifies shards that were sent as files by checksum and by queries. V(values) reads every value through each data node.
+        type: str
+        choices: [auto, values]
+        default: auto
       influxdb_to_enterprise_influxd_ctl:
         description:
           - For V(copy) into InfluxDB Enterprise, the path of C(influxd-ctl) on the server. If set, each database that the cluster lacks is

@@ -3,7 +3,7 @@
 - name: List the cluster's shards
   ansible.builtin.import_tasks: cluster.yml
 
-- name: Compare every value with each data node
+- name: Compare the data with each data node
   dbfleet.upgrade.influxdb_compare:
     data_nodes: "{{ influxdb_to_enterprise_move.data_nodes }}"
     ssl: "{{ influxdb_to_enterprise_move.ssl }}"
@@ -13,6 +13,8 @@
     username: "{{ influxdb_to_enterprise_connection.username or omit }}"
     password: "{{ influxdb_to_enterprise_connection.password or omit }}"
     databases: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('databases') }}"
+    method: "{{ 'values' if influxdb_to_enterprise_compare == 'values' else influxdb_to_enterprise_transfer }}"
+    bandwidth: "{{ fleet_bandwidth }}"
     accept: "{{ fleet_accept | dbfleet.upgrade.fleet('accepted_ids') }}"
     meta_dir: "{{ influxdb_to_enterprise_source.meta_dir }}"
     data_dir: "{{ influxdb_to_enterprise_source.data_dir }}"

@@ -38,7 +38,8 @@
           __influxdb_to_enterprise_metadata | default({}), __influxdb_to_enterprise_users | default({}),
           [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else [],
           __influxdb_to_enterprise_observed if __influxdb_to_enterprise_is_serving else none,
-          __influxdb_to_enterprise_restore if influxdb_to_enterprise_influxd_ctl else none) }}"
+          __influxdb_to_enterprise_restore if influxdb_to_enterprise_influxd_ctl else none,
+          {'method': influxdb_to_enterprise_transfer, 'joins': influxdb_to_enterprise_joins}) }}"
       vars:
         __influxdb_to_enterprise_restore:
           databases: "{{ influxdb_to_enterprise_to_restore }}"

@@ -10,6 +10,8 @@
     username: "{{ influxdb_to_enterprise_connection.username or omit }}"
     password: "{{ influxdb_to_enterprise_connection.password or omit }}"
     databases: "{{ influxdb_to_enterprise_move | dbfleet.upgrade.influxdb_to_enterprise('databases') }}"
+    method: "{{ influxdb_to_enterprise_transfer }}"
+    bandwidth: "{{ fleet_bandwidth }}"
     conflicts: "{{ influxdb_to_enterprise_conflicts }}"
     accept: "{{ fleet_accept | dbfleet.upgrade.fleet('accepted_ids') }}"
     meta_dir: "{{ influxdb_to_enterprise_source.meta_dir }}"

@@ -1,0 +1,64 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Rough estimates for the plan. The rates are those of docs/performance.md, so another machine may differ several times."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+START_SECONDS, SHARD_SECONDS = 0.3, 0.005
+INDEX_RATE, WAL_RATE = 150e6, 400e3
+"""Bytes of TSM indexes from which a start builds inmem in a second, and values of the WAL that it replays."""
+QUERY_RATE = 8000
+"""Series per second in the verification."""
+TRIAL_KEY_RATE, TRIAL_BYTE_RATE = 1.2e6, 100e6
+"""Bytes of TSM indexes, and of all files, per second in the trial, which counts the values of each key on two servers."""
+FILE_RATE, VALUE_RATE = 50e6, 1.3e6
+"""Bytes of shards that a migration copies and compares in a second, as files and by value."""
+
+
+def rough(seconds: float) -> str:
+    """Round coarsely, so that similar nodes share a line of the plan."""
+    for unit, length, limit in (("s", 1, 60), ("min", 60, 90), ("h", 3600, float("inf"))):
+        amount = seconds / length
+        if amount < limit:
+            return f"{max(1, round(amount)) if amount < 10 else 5 * round(amount / 5)} {unit}"
+    return ""
+
+
+def gigabytes(size: float) -> str:
+    return f"{size / 1e9:.1f} GB" if size >= 1e8 else "less than 0.1 GB"
+
+
+def upgrade(check: Facts) -> list[Finding]:
+    """Return the estimate for a node with a snapshot, from its result of influxdb_data_check."""
+    size, progress = check.get("size"), check.get("progress")
+    if not size or not progress:
+        return []
+    start = START_SECONDS + SHARD_SECONDS * progress["shards_total"]
+    start += size["inmem_index_bytes"] / INDEX_RATE + size["wal_values"] / WAL_RATE
+    verification = size["seconds"] + max(0, size["series"] - progress["series_done"]) / QUERY_RATE
+    trial = start + size["index_bytes"] / TRIAL_KEY_RATE + progress["bytes_total"] / TRIAL_BYTE_RATE
+    message = (
+        f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
+        f" verification while the server runs. A trial adds {rough(trial)} to staging"
+    )
+    return [finding("estimate", "info", message, "")]
+
+
+def migration(shards: Sequence[Facts], replicas: int, as_files: bool, joins: bool) -> Finding:
+    """Return the estimate for some shards of influxdb_shard_info."""
+    total = sum(shard["bytes"] + shard["wal_bytes"] for shard in shards)
+    cold = sum(shard["bytes"] for shard in shards if as_files and not shard["wal_bytes"])
+    duration = rough(cold / FILE_RATE + (total - cold) / VALUE_RATE)
+    message = (
+        f"Expect roughly {duration} {'of downtime' if joins else 'without downtime'} to copy and compare the data:"
+        f" {gigabytes(cold)} as files and {gigabytes(total - cold)} by value."
+        f" The data nodes need {gigabytes(total * replicas)} in all"
+    )
+    return finding("estimate", "info", message, "")
