@@ -112,11 +112,12 @@ class Check(job.Job):
             raise Damaged(live.data_dir, "a restart does not open it, because " + conflicts[0])
         return str(conflicts[0])
 
-    def policy(self, path):
-        # type: (str) -> Dict[str, Any]
-        found = self.wrong_tags(path) if self.params["level"] != "metadata" else {}
+    def policy(self, task):
+        # type: (Any) -> Dict[str, Any]
+        found = self.wrong_tags(task) if self.params["level"] != "metadata" else {}
         if found.get("tags"):
-            found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(path, found["tags"][min(found["tags"])])])
+            example = found["tags"][min(found["tags"])]
+            found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(task.path, example)])
         return found
 
     def end(self):

@@ -20,7 +20,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
@@ -111,10 +111,10 @@ class Job(object):
         # type: (Task) -> Dict[str, Any]
         raise NotImplementedError
 
-    def policy(self, path):
-        # type: (str) -> Dict[str, Any]
+    def policy(self, task):
+        # type: (Task) -> Dict[str, Any]
         """Process a retention policy, DATABASE/POLICY, that has tsi1 shards."""
-        return self.wrong_tags(path)
+        raise NotImplementedError
 
     def end(self):
         # type: () -> Dict[str, Any]
@@ -196,7 +196,7 @@ class Job(object):
             # type: (List[Any]) -> Tuple[str, Dict[str, Any], Any]
             task = Task(item[0], self.state["memos"].get(item[0], {}), deadline, throttle)
             try:
-                return task.path, task.memo, self.policy(task.path) if item[1] is None else self.shard(task)
+                return task.path, task.memo, self.policy(task) if item[1] is None else self.shard(task)
             except Paused:
                 return task.path, task.memo, None
             except EnvironmentError as error:
@@ -259,15 +259,15 @@ class Job(object):
 
         return persistent(look) if self.uses_meta_db() else []
 
-    def wrong_tags(self, path):
-        # type: (str) -> Dict[str, Any]
+    def wrong_tags(self, task):
+        # type: (Task) -> Dict[str, Any]
         """Return as "tags" an example for each tag key of a retention policy that selects a foreign series."""
         examples = {}  # type: Dict[str, str]
 
         def tag_keys():
             # type: () -> List[str]
             try:
-                found = tag_index.wrong_selections(self.api, *to_text(path).split(os.sep))
+                found = tag_index.wrong_selections(self.api, task)
             except api.QueryFailed as failure:
                 found = {"": failure.error}
             examples.update(found)
@@ -275,8 +275,8 @@ class Job(object):
 
         wrong = {name: examples[name] for name in persistent(tag_keys)}
         error = wrong.pop("", None)
-        is_skipped = error and os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
-        return {"tags": wrong, "skipped": ["the tag index of {0} ({1})".format(path_text(path), error)] if is_skipped else []}
+        is_skipped = error and os.path.isdir(os.path.join(self.dirs["data"], os_path(task.path)))
+        return {"tags": wrong, "skipped": ["the tag index of {0} ({1})".format(task.path, error)] if is_skipped else []}
 
 
 def _only(memo, *names):

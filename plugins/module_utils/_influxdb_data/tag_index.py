@@ -14,6 +14,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
@@ -32,20 +33,24 @@ SAMPLE = 200
 POSITIONS = 64
 
 
-def wrong_selections(api, database, policy):
-    # type: (Any, str, str) -> Dict[str, str]
-    """Return an example for each tag key that selects a foreign series. Raises QueryFailed."""
+def wrong_selections(api, task):
+    # type: (Any, Any) -> Dict[str, str]
+    """Return an example for each tag key of the task's policy that selects a foreign series. Raises QueryFailed."""
+    database, policy = to_text(task.path).split(os.sep)
+    passed = task.memo.setdefault("passed", {})
     source, found = quote(policy) + u"./.*/", {}
     for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNSPEAKABLE.search(row["tagKey"])}:
         listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database)
         sample = {row[1] for series in listing for row in series.get("values") or [] if not UNSPEAKABLE.search(row[1])}
-        for condition, pattern in groups(sample):
+        for condition, pattern in [one for one in groups(sample) if to_native(key + one[0]) not in passed]:
             # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
             selected = api.series(u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database)
             foreign = next((row[0] for one in selected for row in one.get("values") or [] if not _meets(row[0], key, pattern)), None)
             if foreign:
                 found[to_native(key)] = to_native(u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign))
                 break
+            passed[to_native(key + condition)] = True
+            task.step()
     return found
 
 

@@ -167,12 +167,12 @@ class Verification(job.Job):
         values, is_exact = outline.count([(known.get(one.name) or task.examine(one, True))["values"] for one in outline.files])
         task.memo["count"] = {"values": values, "as_stored": int(not is_exact)}
 
-    def policy(self, path):
-        # type: (str) -> Dict[str, Any]
-        before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(path, {})}
-        found = self.wrong_tags(path)
+    def policy(self, task):
+        # type: (Any) -> Dict[str, Any]
+        before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(task.path, {})}
+        found = self.wrong_tags(task)
         examples = [example for name, example in sorted(found["tags"].items()) if name not in before]
-        return dict(found, differences=["The index of {0} is wrong: {1}".format(path, example) for example in examples])
+        return dict(found, differences=["The index of {0} is wrong: {1}".format(task.path, example) for example in examples])
 
     def end(self):
         # type: () -> Dict[str, Any]
