@@ -199,7 +199,7 @@ def test_a_compaction_by_the_start_script_is_a_difference(server, change, count)
 def test_a_snapshot_that_can_pin_more_than_is_free_is_a_blocker(server, change, monkeypatch):
     server.write("db", [f'm s="{os.urandom(20000).hex()}" {moment}' for moment in range(50)])
     server.flush()
-    for free, expected in ((1 << 20, ["snapshot-space"]), (4 << 20, [])):
+    for free, expected in ((1 << 20, ["snapshot-space", "estimate"]), (4 << 20, ["estimate"])):
         disk = {"free": placement.RESERVE + free, "device": 1}
         monkeypatch.setattr(placement, "free_space", lambda _path, disk=disk: disk)
         assert [one["id"] for one in data_findings(change.check(), "")] == expected

@@ -233,6 +233,16 @@ def test_a_file_that_is_deleted_after_the_start_differs_even_after_the_rollback(
     assert "1000 values are changed" in change.verify()["differences"][0]
 
 
+def test_a_shard_that_is_lost_between_two_runs_differs(server, change, corrections):
+    change.check()
+    change.restart()
+    change.await_capture()
+    server.stop()
+    shutil.rmtree(corrections.parent)
+    server.start()
+    assert "1000 values are missing" in change.verify()["differences"][0]
+
+
 def test_a_loss_is_found_without_a_capture(change, corrections):
     change.check()
     change.restart(corrections.unlink)

@@ -128,7 +128,7 @@ def find(program, proc="/proc"):
     """
     found = [_process(int(name), program, proc) for name in os.listdir(proc) if name.isdigit()]
     own = [process for process in found if process and not _is_contained(process["pid"], proc)]
-    return sorted(own, key=lambda one: (one["started"], one["pid"]))
+    return sorted(own, key=lambda one: (one["started"] or 0, one["pid"]))  # None if it has just exited
 
 
 def mounts(path="/proc/self/mounts"):

@@ -111,17 +111,22 @@ class Verification(job.Job):
 
     def _compare(self, task):
         # type: (Any) -> Tuple[List[str], bool]
-        """Return the problems, and whether they were found in a capture. That does not show a file that was deleted afterwards."""
+        """Return the problems, and whether they were found in a capture."""
         states = task.memo.setdefault("compared", {})
         for position, period in enumerate(self.periods):
             if period.snapshot.files(task.path):
                 comparison = Comparison(self.periods[position:], task, self.dirs, self.whole, states.setdefault(str(position), {}))
-                removed = self._removed + [path for one in self.snapshots[position + 1 :] for path in one.manifest.get("removed", ())]
-                is_captured = task.path not in removed and comparison.use_capture()
+                is_captured = not self._lost_files(task.path, self.snapshots[position + 1 :]) and comparison.use_capture()
                 problems = comparison.run()
                 if problems and (comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot)):
                     return problems, is_captured
         return [], True
+
+    def _lost_files(self, path, later):
+        # type: (str, List[snapshot.Snapshot]) -> bool
+        """Return whether a shard has lost files since the capture in a way that no client or compaction explains."""
+        removed = self._removed + [shard for one in later for shard in one.manifest.get("removed", ())]
+        return path in removed or not os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
 
     def _was_repaired(self, path, later):
         # type: (str, snapshot.Snapshot) -> bool
