@@ -19,6 +19,10 @@ cluster-stricter:
   severity: warning
   meaning: "The cluster requires credentials or TLS where the server does not."
   action: "Adapt the clients before they switch."
+data-set-aside:
+  severity: warning
+  meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated."
+  action: Keep the files, or check whether they open after all.
 database-dropped:
   severity: warning
   meaning: "An earlier run copied a database that is now dropped or not selected."
@@ -35,6 +39,10 @@ databases-none:
   severity: error
   meaning: "No database is selected."
   action: Correct `influxdb_to_enterprise_databases`.
+files-unavailable:
+  severity: warning
+  meaning: "The server cannot use the cluster port of every data node, so cold shards go by value."
+  action: Open that port to the server, with TLS if the API has it.
 join-config:
   severity: error
   meaning: "The data node's license, host name, bind address or HTTPS setting is unusable, or it lacks a member's TLS or authentication settings."

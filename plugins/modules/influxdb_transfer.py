@@ -96,8 +96,18 @@ shards_as_files:
   type: int
 files_obstacle:
   description: Why the target takes no files, if there were cold shards to send. Otherwise empty.
-  returned: success
+  returned: success, or with the reason V(policies)
   type: str
+due_bytes:
+  description: The size of the shards that are to be sent as files and by value, as far as that is known beforehand.
+  returned: success, or with the reason V(policies)
+  type: dict
+  sample: {files: 90000000000, values: 800000000}
+set_aside:
+  description: The C(.tsm.bad) files of the selected shards. The server could not open them, and they are not transferred.
+  returned: success, or with the reason V(policies)
+  type: list
+  elements: str
 conflicting_values:
   description: Number of values that were not sent because the target has another value.
   returned: success

@@ -207,3 +207,29 @@ def test_a_data_node_that_is_down_sends_the_shard_by_value(migration):
     result = migration.transfer()
     assert result["shards_as_files"] == 0
     assert f":{migration.nodes[2].rpc_port} cannot be used" in result["files_obstacle"]
+
+
+def test_a_plan_learns_how_shards_travel_before_the_database_exists(migration):
+    migration.target.query("DROP DATABASE db")
+    (migration.source.data_dir / "db/autogen/1/000000007-000000001.tsm.bad").touch()
+    size = sum(file.stat().st_size for file in migration.source.data_dir.glob("db/*/*/*.tsm"))
+    found = migration.failure(check_mode=True)
+    assert (found["reason"], found["files_obstacle"], found["due_bytes"]) == (
+        "policies",
+        "",
+        {"files": size, "values": 0},
+    )
+    assert [name.rpartition("/")[2] for name in found["set_aside"]] == ["000000007-000000001.tsm.bad"]
+    assert migration.failure(check_mode=True, method="values")["due_bytes"] == {"files": 0, "values": size}
+    migration.metadata()
+    migration.transfer()
+    assert "000000007-000000001.tsm.bad" in migration.compare()["comparison"]["notes"][-1]
+
+
+@pytest.mark.parametrize("method", ["auto", "values"])
+def test_a_field_that_queries_cannot_name_does_not_block(migration, method):
+    migration.source.write("db", f"odd,t=1 _name=2,v=1 {WEEK}")
+    migration.source.flush()
+    options = {"method": method, "accept": ["values-unsent"]}
+    assert migration.transfer(**options)["refused_values"] == (method == "values")
+    assert migration.compare(**options)["equal"]

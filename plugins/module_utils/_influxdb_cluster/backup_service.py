@@ -59,7 +59,12 @@ class BackupService(object):
 
     def paths(self, database, tls):
         # type: (str, bool) -> List[str]
-        return json.loads(to_text(self._request(DATABASE_INFO, tls, BackupDatabase=database))).get("Paths") or []
+        return json.loads(to_text(self.listing(database, tls))).get("Paths") or []
+
+    def listing(self, database, tls):
+        # type: (str, bool) -> bytes
+        """The response is empty if the database does not exist."""
+        return self._request(DATABASE_INFO, tls, BackupDatabase=database)
 
     def _backs_up(self, shard, tls):
         # type: (Found, bool) -> bool

@@ -75,7 +75,7 @@ class Check(job.Job):
                 raise live.incomplete[0]
             found = self._search(task, live)
             result.update(conflict=self._conflict(task.path, live), size=_size(live))
-        bad = shards.names(directory, ".tsm.bad")
+        bad = shards.names(directory, tsm_file.REJECTED)
         result["unserved"] = ["The server set {0} aside as corrupt".format(path_text(os.path.join(directory, name))) for name in bad]
         if found.get("counts"):
             result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))

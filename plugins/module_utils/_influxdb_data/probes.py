@@ -32,6 +32,8 @@ Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time"
 
 UNSPEAKABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
+SYSTEM_FIELDS = frozenset([u"_fieldKey", u"_name", u"_seriesKey", u"_tagKey", u"_tagValue"])
+"""A query for a field with such a name returns a column of the server's own."""
 REMEMBERED_NAMES = 100000
 
 
@@ -102,7 +104,7 @@ class Probes(object):
         found = []
         for (time, is_first), stored in points.items():
             named = [(field.decode("utf-8", "replace"), value) for field, value in stored.items()]
-            values = {field: value for field, value in named if not UNSPEAKABLE.search(field)}
+            values = {field: value for field, value in named if not UNSPEAKABLE.search(field) and field not in SYSTEM_FIELDS}
             self.unqueryable += len(stored) - len(values)
             found += [Probe(series, measurement, tags, time, values, is_first)] if values else []
         return found

@@ -106,7 +106,7 @@ class Verification(job.Job):
     def _damage(self, path, error):
         # type: (str, Damaged) -> str
         directory = os.path.join(self.dirs["data"], os_path(path))
-        rejected = [path_text(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
+        rejected = [path_text(os.path.join(directory, name)) for name in names(directory, tsm_file.REJECTED)]
         return error.sentence + ("; the server set {0} aside".format(name_list(rejected)) if rejected else "")
 
     def _compare(self, task):

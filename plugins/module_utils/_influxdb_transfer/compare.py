@@ -11,6 +11,7 @@ __metaclass__ = type
 import functools
 import time
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
@@ -175,6 +176,8 @@ class Comparison(job.Job):
         record = self._total.record(len({number for span in self.due for number in span.ids}), self._skipped, self.accepted)
         if self._has_expired:
             record["notes"].append("Values older than the duration of their retention policy are neither copied nor compared")
+        if self.source.set_aside():
+            record["notes"].append("Not migrated, because the source set them aside as corrupt: " + name_list(self.source.set_aside()))
         if not all(reader.is_typed for reader in self.readers):
             record["notes"].append("The target responds in JSON, which does not distinguish a whole float from an integer")
         self.record.update({kind + "_values": self._total.count(kind) for kind in COUNTED})

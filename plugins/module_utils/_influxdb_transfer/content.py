@@ -14,6 +14,7 @@ import collections
 import itertools
 import re
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import SYSTEM_FIELDS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Unsigned, Value
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
@@ -98,6 +99,7 @@ class Content(object):
     def _field(self, names, columns, first, last, obstacle):
         # type: (Chunk, List[Any], int, int, str) -> Iterator[Chunk]
         obstacle = obstacle or (_unless_utf8(names.field) if line_protocol.carries_field(names.field) else UNCARRIED)
+        obstacle = obstacle or (UNREADABLE if names.field.decode("utf-8") in SYSTEM_FIELDS else "")
         is_plain = line_protocol.is_plain(names.series + b" " + names.field)
         for times, values in self._runs(names, columns, first, last):
             for at in range(0, len(times), CHUNK_SIZE):

@@ -48,7 +48,8 @@ class Files(object):
     def replicas(self, span):
         # type: (Any) -> Any
         if not self._replicas:
-            self._replicas = Replicas(self._job.params, self._job.target.nodes, span.place.database, self._job.throttle.add)
+            job, exists = self._job, span.place in self._job.target.policies
+            self._replicas = Replicas(job.params, job.target.nodes, span.place.database, job.throttle.add, exists)
         return self._replicas
 
     def transfer(self, span, version, prepare):

@@ -49,8 +49,10 @@ CREATION_SECONDS = 10
 class Replicas(object):
     """obstacle: why the target takes no files; empty if it does. step(bytes) is called for all that is sent or read."""
 
-    def __init__(self, params, nodes, database, step):
-        # type: (Dict[str, Any], Any, str, Callable[[int], None]) -> None
+    def __init__(self, params, nodes, database, step, has_database=True):
+        # type: (Dict[str, Any], Any, str, Callable[[int], None], bool) -> None
+        """Without the database, only the connection can be tested."""
+        self._has_database = has_database
         self._nodes = nodes
         self._step = step
         self._services = {}  # type: Dict[int, Tuple[str, BackupService, bool]]
@@ -77,7 +79,7 @@ class Replicas(object):
         address, problems = "{host}:{port}".format(**target), []
         for tls in [True] if target["ssl"] else [False, True]:
             try:
-                BackupService(target).paths(database, tls)
+                (BackupService(target).paths if self._has_database else BackupService(target).listing)(database, tls)
             except FAILURES as error:
                 problems.append(error)
                 continue

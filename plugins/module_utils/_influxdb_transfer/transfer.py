@@ -63,13 +63,18 @@ class Transfer(job.Job):
     def results():
         # type: () -> Dict[str, Any]
         counts = ["stored_values", "expired_values", "refused_values", "conflicting_values", "shards_as_files"]
-        return dict(dict.fromkeys(counts, 0), files_obstacle="", refused=[], deleted=[], unread=[])
+        return dict(dict.fromkeys(counts, 0), files_obstacle="", due_bytes={}, set_aside=[], refused=[], deleted=[], unread=[])
 
     def __init__(self, params, state):
         # type: (Dict[str, Any], Any) -> None
         if params["connections"] < 1:
             raise FleetError("connections is {0}".format(params["connections"]), "at least 1", reason="source")
-        super(Transfer, self).__init__(params, state)
+        try:
+            super(Transfer, self).__init__(params, state)
+        except FleetError as error:
+            if error.facts.get("reason") == "policies":  # a plan is made before they exist
+                error.facts.update(self._forecast(self.source.spans))
+            raise
         self._overwrites = params["conflicts"] == "overwrite"
         self._writer = None  # type: Any
         self._expired = self._in_files = 0
@@ -77,14 +82,21 @@ class Transfer(job.Job):
         self._unsaved = []  # type: List[Tuple[Any, Dict[str, Any]]]
         self._saved_at = time.time()
         self.plan(self.source.spans, [span for span in self.source.spans if self._is_due(span)])
-        cold = [span for span in self.due if self._may_use_files(span)]
-        self.record["files_obstacle"] = self.files.replicas(cold[0]).obstacle if cold else ""
+        self.record.update(self._forecast(self.due))
+
+    def _forecast(self, spans):
+        # type: (List[Any]) -> Dict[str, Any]
+        cold = [span for span in spans if self._may_use_files(span) and (not self.target.shards(span) or self.state.baseline(span).files)]
+        obstacle = self.files.replicas(cold[0]).obstacle if cold else ""
+        as_files = 0 if obstacle else sum(span.bytes for span in cold)
+        due_bytes = {"files": as_files, "values": sum(span.bytes for span in spans) - as_files}
+        return {"files_obstacle": obstacle, "due_bytes": due_bytes, "set_aside": self.source.set_aside()}
 
     def _may_use_files(self, span):
         # type: (Any) -> bool
         """A small shard is faster by value."""
-        is_current = self.times(span, job.EXPIRY_MARGIN)[0] <= span.last
-        return self.params["method"] == "auto" and span.bytes > SMALL_SPAN and is_current and self.source.is_cold(span)
+        is_expired = span.place in self.target.policies and self.times(span, job.EXPIRY_MARGIN)[0] > span.last
+        return self.params["method"] == "auto" and span.bytes > SMALL_SPAN and not is_expired and self.source.is_cold(span)
 
     def _is_due(self, span):
         # type: (Any) -> bool

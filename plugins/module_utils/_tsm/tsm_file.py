@@ -25,7 +25,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SUFFIX = ".tsm"
+SUFFIX, REJECTED = ".tsm", ".tsm.bad"
 HEADER = b"\x16\xd1\x16\xd1\x01"
 DIGEST_OF_HEADER = zlib.crc32(HEADER) & 0xFFFFFFFF
 FOOTER = struct.Struct(">Q")

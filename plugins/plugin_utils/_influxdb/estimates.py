@@ -6,12 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 START_SECONDS, SHARD_SECONDS = 0.3, 0.005
+TRIAL_SECONDS, MIGRATION_SECONDS = 15, 30
+"""What these take without data."""
 INDEX_RATE, WAL_RATE = 150e6, 400e3
 """Bytes of TSM indexes from which a start builds inmem in a second, and values of the WAL that it replays."""
 QUERY_RATE = 8000
@@ -43,7 +45,7 @@ def upgrade(check: Facts) -> list[Finding]:
     start = START_SECONDS + SHARD_SECONDS * progress["shards_total"]
     start += size["inmem_index_bytes"] / INDEX_RATE + size["wal_values"] / WAL_RATE
     verification = size["seconds"] + max(0, size["series"] - progress["series_done"]) / QUERY_RATE
-    trial = start + size["index_bytes"] / TRIAL_KEY_RATE + progress["bytes_total"] / TRIAL_BYTE_RATE
+    trial = TRIAL_SECONDS + start + size["index_bytes"] / TRIAL_KEY_RATE + progress["bytes_total"] / TRIAL_BYTE_RATE
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
         f" verification while the server runs. A trial adds {rough(trial)} to staging"
@@ -51,14 +53,13 @@ def upgrade(check: Facts) -> list[Finding]:
     return [finding("estimate", "info", message, "")]
 
 
-def migration(shards: Sequence[Facts], replicas: int, as_files: bool, joins: bool) -> Finding:
-    """Return the estimate for some shards of influxdb_shard_info."""
-    total = sum(shard["bytes"] + shard["wal_bytes"] for shard in shards)
-    cold = sum(shard["bytes"] for shard in shards if as_files and not shard["wal_bytes"])
-    duration = rough(cold / FILE_RATE + (total - cold) / VALUE_RATE)
+def migration(due_bytes: Facts, replicas: int, joins: bool) -> Finding:
+    """Return the estimate for the result due_bytes of influxdb_transfer."""
+    files, values = due_bytes["files"], due_bytes["values"]
+    duration = rough(MIGRATION_SECONDS + files / FILE_RATE + values / VALUE_RATE)
     message = (
-        f"Expect roughly {duration} {'of downtime' if joins else 'without downtime'} to copy and compare the data:"
-        f" {gigabytes(cold)} as files and {gigabytes(total - cold)} by value."
-        f" The data nodes need {gigabytes(total * replicas)} in all"
+        f"Copying and comparing takes roughly {duration}, {'all of it downtime' if joins else 'while the server runs'}:"
+        f" {bytes_to_human(files)} as files and {bytes_to_human(values)} by value."
+        f" The data nodes need {bytes_to_human((files + values) * replicas)} for that in all"
     )
     return finding("estimate", "info", message, "")

@@ -41,7 +41,7 @@ def against_the_move(
 
     cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
     check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings,
-    and for restore _restore_findings. transfer has the method of influxdb_transfer, and joins.
+    and for restore _restore_findings. transfer is the result of influxdb_transfer in check mode, with joins.
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
@@ -60,7 +60,7 @@ def against_the_move(
         *found,
         *_database_findings(move, dry_run),
         *(_restore_findings(move, restore) if restore else []),
-        *(_estimate(move, transfer) if transfer and not move["note"].get("made") else []),
+        *(_transfer_findings(move, transfer) if transfer and "due_bytes" in transfer else []),
         *_user_findings(dry_run, users or {}),
         *(service.cluster_findings(move, dry_run["databases"], observed) if observed else []),
         *(
@@ -84,9 +84,21 @@ def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
     return [finding("database-exists", "blocker", message, remedy)]
 
 
-def _estimate(move: Migration, transfer: Facts) -> list[Finding]:
-    as_files = transfer["method"] == "auto" and is_open_cluster(move["release"])
-    return [estimates.migration(move["shards"], move["copies"], as_files, transfer["joins"])]
+def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
+    found = (
+        [estimates.migration(transfer["due_bytes"], move["copies"], transfer["joins"])]
+        if any(transfer["due_bytes"].values())
+        else []
+    )
+    if transfer["files_obstacle"] and is_open_cluster(move["release"]):
+        message = f"Cold shards go by value instead of as files, which is far slower: {transfer['files_obstacle']}"
+        remedy = "let the server reach the cluster port of every data node, with TLS if the API has it"
+        found.append(finding("files-unavailable", "warning", message, remedy))
+    if transfer["set_aside"]:
+        message = f"The server set these files aside as corrupt, and their values are not migrated: {some(transfer['set_aside'])}"
+        remedy = "keep them, or check whether they open: stop the server, remove .bad from their names, and start it"
+        found.append(finding("data-set-aside", "warning", message, remedy))
+    return found
 
 
 def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:

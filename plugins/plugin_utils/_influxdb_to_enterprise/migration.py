@@ -43,7 +43,6 @@ class Migration(TypedDict):
     ssl: bool
     copies: int  # the replication factor
     backup_bytes: Mapping[str, int]  # the largest size of a backup, by selected database that has shards
-    shards: Sequence[Facts]  # the sizes of their shards
 
 
 def _cluster_version(cluster: Facts) -> str:
@@ -83,9 +82,7 @@ def moving(
     server = node["server"] or {"metadata": {"databases": [], "users": []}}
     metadata = _selected(server["metadata"], options["databases"])
     sizes: Counter[str] = Counter()
-    names = {database["name"] for database in metadata["databases"]}
-    shards = [shard for shard in (node.get("shards") or {}).get("shards", ()) if shard["database"] in names]
-    for shard in shards:
+    for shard in (node.get("shards") or {}).get("shards", ()):
         sizes[shard["database"]] += shard["bytes"] + shard["wal_bytes"]
     return {
         "api": dict(api),
@@ -98,8 +95,7 @@ def moving(
         "data_hosts": [host for address, host in members_of(cluster, hosts, hostvars).items() if address],
         "ssl": speaks_https(cluster),
         "copies": replication_factor(options["replication"], len(data)),
-        "backup_bytes": dict(sizes),
-        "shards": [{"bytes": shard["bytes"], "wal_bytes": shard["wal_bytes"]} for shard in shards],
+        "backup_bytes": {one["name"]: sizes[one["name"]] for one in metadata["databases"] if one["name"] in sizes},
     }
 
 

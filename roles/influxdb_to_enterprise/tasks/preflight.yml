@@ -30,6 +30,13 @@
         __influxdb_to_enterprise_database: "{{ influxdb_to_enterprise_to_restore[0] }}"
       when: influxdb_to_enterprise_to_restore | length > 0
 
+    - name: Check how the shards would travel
+      ansible.builtin.include_tasks: transfer.yml
+      vars:
+        influxdb_to_enterprise_dry_run: true
+        __influxdb_to_enterprise_may_fail: true
+      when: influxdb_to_enterprise_move.data_nodes | length > 0 and __influxdb_to_enterprise_is_serving
+
     - name: Record the findings
       ansible.builtin.set_fact:
         fleet_node: "{{ fleet_node | combine({'disk_needed': influxdb_to_enterprise_to_restore
@@ -39,7 +46,7 @@
           [influxdb_to_enterprise_join.context.address] if influxdb_to_enterprise_join else [],
           __influxdb_to_enterprise_observed if __influxdb_to_enterprise_is_serving else none,
           __influxdb_to_enterprise_restore if influxdb_to_enterprise_influxd_ctl else none,
-          {'method': influxdb_to_enterprise_transfer, 'joins': influxdb_to_enterprise_joins}) }}"
+          __influxdb_to_enterprise_sent | default({}) | combine({'joins': influxdb_to_enterprise_joins})) }}"
       vars:
         __influxdb_to_enterprise_restore:
           databases: "{{ influxdb_to_enterprise_to_restore }}"

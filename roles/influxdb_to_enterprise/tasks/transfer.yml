@@ -21,3 +21,4 @@
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
   check_mode: "{{ influxdb_to_enterprise_dry_run or ansible_check_mode }}"
   register: __influxdb_to_enterprise_sent
+  failed_when: __influxdb_to_enterprise_sent is failed and __influxdb_to_enterprise_may_fail is undefined

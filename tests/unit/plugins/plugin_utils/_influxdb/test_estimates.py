@@ -27,10 +27,9 @@ def test_an_upgrade_is_estimated_from_the_check():
     assert "roughly 2 s of downtime" in tsi1["message"]
 
 
-def test_a_migration_sends_shards_with_a_wal_by_value():
-    shards = [{"bytes": 90 * GB, "wal_bytes": 0}, {"bytes": GB, "wal_bytes": 1}]
-    assert estimates.migration(shards, 2, True, False)["message"] == (
-        "Expect roughly 45 min without downtime to copy and compare the data: 90.0 GB as files and 1.0 GB by value."
-        " The data nodes need 182.0 GB in all"
+def test_a_migration_is_estimated_by_how_its_shards_travel():
+    assert estimates.migration({"files": 90 << 30, "values": 1 << 30}, 2, False)["message"] == (
+        "Copying and comparing takes roughly 45 min, while the server runs: 90.00 GB as files and 1.00 GB by value."
+        " The data nodes need 182.00 GB for that in all"
     )
-    assert "20 h of downtime" in estimates.migration(shards, 2, False, True)["message"]
+    assert "20 h, all of it downtime" in estimates.migration({"files": 0, "values": 91 * GB}, 2, True)["message"]

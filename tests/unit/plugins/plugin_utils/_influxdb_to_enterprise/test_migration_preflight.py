@@ -239,3 +239,19 @@ def test_restore_findings(target: str, changes: dict[str, Any], severity: str | 
     restore = {"databases": ["app"], "version": "1.8.10", "joins": False, "dry_run": {"changed": True}, **changes}
     found = checks.against_the_move(move(cluster=cluster), cluster, NOTHING, restore=restore)
     assert [(one["severity"], words in one["message"]) for one in found] == ([(severity, True)] if severity else [])
+
+
+@pytest.mark.parametrize(
+    ("target", "expected"),
+    [
+        ("1.8.11-c1.2.0", ["estimate", "files-unavailable", "data-set-aside"]),
+        ("1.11.9-c1.11.9", ["estimate", "data-set-aside"]),
+    ],
+)
+def test_the_plan_says_how_shards_travel_and_which_files_stay_behind(target: str, expected: list[str]) -> None:
+    cluster = {**CLUSTER, "versions": {target: []}}
+    due = {"files": 0, "values": 5}
+    transfer = {"due_bytes": due, "files_obstacle": "refused", "set_aside": ["1.tsm.bad"], "joins": False}
+    found = checks.against_the_move(move(cluster=cluster), cluster, NOTHING, transfer=transfer)
+    assert [one["id"] for one in found] == expected
+    assert checks.against_the_move(move(cluster=cluster), cluster, NOTHING, transfer={"msg": "failed"}) == []
