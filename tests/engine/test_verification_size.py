@@ -93,6 +93,14 @@ def test_queries_do_not_spell_out_the_series(server, change):
     assert server.log_file.stat().st_size < 20 * HOSTS
 
 
+def test_a_response_that_max_row_limit_cuts_off_is_requested_again(server, change):
+    server.config["http"] = {"max-row-limit": 50}
+    server.config["data"]["query-log-enabled"] = True
+    server.restart()
+    assert change.check()["unserved"] == []
+    assert server.log_file.read_text().count("Executing query") < 100
+
+
 def test_a_large_shard_is_counted_as_stored_and_says_so(server, change, monkeypatch):
     server.write("db", f"m,host=0000{'x/.' * 20} a=9 {WEEK + 1}")
     change.check()
