@@ -224,7 +224,7 @@ class ShardQueries(object):
 
 def _any_of(tag, values):
     # type: (str, List[str]) -> str
-    """Return a condition that sorted values meet, and few others."""
+    """Return a condition that sorted values meet, and few others. 0.11 needs the space before a regular expression."""
     if len(values) <= NAMED_VALUES:
         return u"({0})".format(u" OR ".join(u"{0}={1}".format(tag, literal(value)) for value in values))
     common = os.path.commonprefix([values[0], values[-1]])  # noqa: RUF071 (not paths)
@@ -236,7 +236,7 @@ def _any_of(tag, values):
         suffixes = longer if len(longer) > len(suffixes) else suffixes
         if len(suffixes) == len(values):
             break
-    return u"{0}=~/(?s)^{1}({2})/".format(tag, _escape(common), u"|".join(map(_escape, sorted(suffixes))) or (u"" if common else u"."))
+    return u"{0}=~ /(?s)^{1}({2})/".format(tag, _escape(common), u"|".join(map(_escape, sorted(suffixes))) or (u"" if common else u"."))
 
 
 def _escape(text):

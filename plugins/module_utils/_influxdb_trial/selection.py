@@ -70,7 +70,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         cast = u"::field" if is_current else u""
         period = (self.first, self.last + 1, u"") if is_current else (self.first // 1000, self.last // 1000 + 1, u"u")
         where = u"".join(
-            u" AND {0}{1}=~/{2}/".format(quote(tag), u"::tag" if is_current else u"", pattern([one[1:] for one in tests]))
+            u" AND {0}{1}=~ /{2}/".format(quote(tag), u"::tag" if is_current else u"", pattern([one[1:] for one in tests]))
             for tag, tests in itertools.groupby(sorted(self.where), operator.itemgetter(0))
         )
         return u";".join(
