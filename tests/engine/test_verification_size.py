@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, serving
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, serving, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, outline, tsm_file
@@ -23,6 +23,7 @@ VALUES = 2 * 2 * 2 * HOSTS + 1
 @pytest.fixture(autouse=True)
 def shards(server, monkeypatch):
     """Two shards of two files each, and one value in the WAL. A file's index and a shard's probes take several steps."""
+    monkeypatch.setattr(task, "WORK_PER_SETUP", 0)
     monkeypatch.setattr(serving, "PROBES_PER_REQUEST", 1000)
     server.query("CREATE DATABASE db")
     for moment in (1, 2):
@@ -120,6 +121,9 @@ def test_work_pauses_inside_a_shard_and_gives_the_same_result(change):
     results = list(calls(Verification, change))
     assert len({one["progress"]["series_done"] for one in results if not one["progress"]["shards_done"]}) > 1
     assert results[-1]["comparison"] == change.verify()
+    assert results[-1]["progress"]["series_done"] >= 2 * HOSTS
+    memos = [memo for one in results[:-1] for memo in job._unpack(one["resume"])["memos"].values()]
+    assert any(memo.get("search", {}).get("positions") for memo in memos)
 
 
 @pytest.mark.parametrize("index", ["tsi1"])
@@ -168,9 +172,9 @@ def test_an_interrupted_run_continues_unless_files_or_server_have_changed(server
 
 
 def test_workers_share_the_shards_within_their_limit(change, monkeypatch, tmp_path):
-    def note_process(self, task):
+    def note_process(self, work):
         (tmp_path / f"process{os.getpid()}").touch()
-        return shard(self, task)
+        return shard(self, work)
 
     shard, alone = Check.shard, change.check(workers=1)["baseline"]
     monkeypatch.setattr(Check, "shard", note_process)

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import functools
 import os
@@ -73,7 +74,10 @@ class Check(job.Job):
             integrity.check_index(directory)
             if live.incomplete:
                 raise live.incomplete[0]
-            found = self._search(task, live)
+            found = self._search(task, live) if self.params["level"] != "metadata" else {}
+            if live.skip or not found:  # only a pass over all columns finds the fields in two types
+                live.skip = {}
+                collections.deque(live.columns(), 0)
             result.update(conflict=self._conflict(task.path, live), size=_size(live))
         bad = shards.names(directory, tsm_file.REJECTED)
         result["unserved"] = ["The server set {0} aside as corrupt".format(path_text(os.path.join(directory, name))) for name in bad]
@@ -84,9 +88,6 @@ class Check(job.Job):
 
     def _search(self, task, live):
         # type: (Any, Outline) -> Dict[str, Any]
-        """Each way passes all columns, which finds the fields in two types."""
-        if self.params["level"] == "metadata":
-            return {"columns": sum(1 for _column in live.columns())}
         if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may answer from a replica
             probes = ScreeningProbes(live, self._served)
             found = Search(self.api, self.dirs, task, self.pause, "screening").run(probes)

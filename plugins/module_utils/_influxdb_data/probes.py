@@ -57,7 +57,7 @@ class Probes(object):
     def __init__(self, shard):
         # type: (Any) -> None
         self.unqueryable = 0
-        self._shard = shard
+        self.shard = shard
         self._sources = set()  # type: Set[Any]
 
     def since(self, first):
@@ -66,7 +66,7 @@ class Probes(object):
         current, measurement, needs_series = b"", b"", False
         points = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
         covered = set()  # type: Set[bytes]
-        for key, parts in itertools.dropwhile(lambda item: item[0] < first, self._shard.columns()):
+        for key, parts in itertools.dropwhile(lambda item: item[0] < first, self.shard.columns()):
             series, _separator, field = key.partition(keys.SEPARATOR)
             if series != current:
                 for probe in self._of_series(current, points):

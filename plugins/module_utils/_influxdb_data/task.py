@@ -17,6 +17,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+WORK_PER_SETUP = 2
+"""A task that had to repeat much, such as reading the WAL, gets at least this many times as long for new work."""
+
 
 class Paused(Exception):
     """The time of this call is over."""
@@ -36,12 +39,12 @@ class Task(object):
 
     def step(self, size=0):
         # type: (int) -> None
-        """Count bytes that were read, and pause if it is time. At least a third of a call goes to new work."""
+        """Count bytes that were read, and pause if it is time."""
         self.memo["bytes"] = self.memo.get("bytes", 0) + size
         self._throttle.add(size)
         now = time.time()
         if not self._has_stepped:
-            self._has_stepped, self._deadline = True, max(self._deadline, now + (now - self._begun) / 2)
+            self._has_stepped, self._deadline = True, max(self._deadline, now + WORK_PER_SETUP * (now - self._begun))
         elif now > self._deadline:
             raise Paused()
 

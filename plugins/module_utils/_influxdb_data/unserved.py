@@ -54,6 +54,7 @@ class Search(object):
     def run(self, probes, relevant=lambda failures: failures):
         # type: (Probes, Callable[[List[serving.Failure]], List[serving.Failure]]) -> Dict[str, Any]
         """relevant: leaves out the failures that are already known."""
+        probes.shard.skip = self.found.get("positions", {})
         stream = probes.since(binascii.unhexlify(self.found["next"]))
         for batch in iter(lambda: list(itertools.islice(stream, serving.PROBES_PER_REQUEST)), []):
             self._queries.query(batch)
@@ -63,6 +64,7 @@ class Search(object):
             except Paused:
                 self._confirm(relevant, probes)
                 self.found["next"] = to_native(binascii.hexlify(batch[-1].series + keys.SEPARATOR))
+                self.found["positions"] = probes.shard.positions(batch[-1].series + keys.SEPARATOR)
                 raise
             if len(self._queries.failures) > SUSPECTS:
                 self._confirm(relevant, probes)

@@ -31,6 +31,7 @@ class Outline(Shard):
 
     logged: the values in the WAL. length: the columns so far, about one for each series.
     mixed: the pairs of measurement and field that the columns so far have in two types.
+    skip: a result of positions(), to leave out most of the columns before it.
     """
 
     def __init__(self, dirs, path):
@@ -38,6 +39,8 @@ class Outline(Shard):
         super(Outline, self).__init__(dirs, path)
         self._place = dirs, path
         self.logged = self.length = 0
+        self.skip = {}  # type: Dict[str, int]
+        self._pieces = {}  # type: Dict[str, List[Tuple[bytes, int]]]
         self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
         self._types = {}  # type: Dict[int, bytes]
         self._logged_series = {}  # type: Dict[int, Set[bytes]]
@@ -63,6 +66,12 @@ class Outline(Shard):
         for item in super(Outline, self).columns():
             self.length += 1
             yield item
+
+    def positions(self, key):
+        # type: (bytes) -> Dict[str, int]
+        """Return for each file a position in its index that precedes a key which the columns have reached."""
+        earlier = {name: [at for first, at in pieces if first < key] for name, pieces in self._pieces.items()}
+        return dict(self.skip, **{name: max(found) for name, found in earlier.items() if found})
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None
@@ -94,7 +103,11 @@ class Outline(Shard):
         """
         deleted = None if self._deleted[source.name].is_empty() else Cursor(self._deleted[source.name].items())
         measurement, seen, shapes, covered = b"", set(), set(), b""  # type: bytes, Set[bytes], Set[Any], bytes
-        for data, found, _position in source.series():
+        identity = "{0} {1}".format(source.name, source.status.st_size)
+        position, pieces = self.skip.get(identity, 0), self._pieces.setdefault(identity, [])
+        for data, found, following in source.series(position):
+            pieces.append((found[0][1], position))
+            position = following
             for at, prefix, layout in found:
                 if not (measurement and prefix.startswith(measurement)):
                     measurement, seen, shapes = keys.measurement_of(prefix[:-4]) + b",", set(), set()
