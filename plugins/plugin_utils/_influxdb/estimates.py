@@ -20,7 +20,7 @@ QUERY_RATE = 8000
 """Series per second in the verification."""
 TRIAL_KEY_RATE, TRIAL_BYTE_RATE = 1.2e6, 100e6
 """Bytes of TSM indexes, and of all files, per second in the trial, which counts the values of each key on two servers."""
-FILE_RATE, VALUE_RATE = 50e6, 1.3e6
+FILE_RATE, VALUE_RATE = 35e6, 1.3e6
 """Bytes of shards that a migration copies and compares in a second, as files and by value."""
 
 

@@ -29,7 +29,7 @@ def test_an_upgrade_is_estimated_from_the_check():
 
 def test_a_migration_is_estimated_by_how_its_shards_travel():
     assert estimates.migration({"files": 90 << 30, "values": 1 << 30}, 2, False)["message"] == (
-        "Copying and comparing takes roughly 45 min, while the server runs: 90.00 GB as files and 1.00 GB by value."
+        "Copying and comparing takes roughly 60 min, while the server runs: 90.00 GB as files and 1.00 GB by value."
         " The data nodes need 182.00 GB for that in all"
     )
     assert "20 h, all of it downtime" in estimates.migration({"files": 0, "values": 91 * GB}, 2, True)["message"]
