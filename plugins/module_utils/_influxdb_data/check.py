@@ -88,7 +88,7 @@ class Check(job.Job):
 
     def _search(self, task, live):
         # type: (Any, Outline) -> Dict[str, Any]
-        if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may answer from a replica
+        if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may use another replica
             probes = ScreeningProbes(live, self._served)
             found = Search(self.api, self.dirs, task, self.pause, "screening").run(probes)
             if not found["counts"] and not found["skipped"]:

@@ -48,7 +48,7 @@ def upgrade(check: Facts) -> list[Finding]:
     trial = TRIAL_SECONDS + start + size["index_bytes"] / TRIAL_KEY_RATE + progress["bytes_total"] / TRIAL_BYTE_RATE
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
-        f" verification while the server runs. A trial adds {rough(trial)} to staging"
+        f" verification while the server runs. A trial, where one runs, adds {rough(trial)} to staging"
     )
     return [finding("estimate", "info", message, "")]
 
@@ -56,10 +56,11 @@ def upgrade(check: Facts) -> list[Finding]:
 def migration(due_bytes: Facts, replicas: int, joins: bool) -> Finding:
     """Return the estimate for the result due_bytes of influxdb_transfer."""
     files, values = due_bytes["files"], due_bytes["values"]
+    parts = [f"{bytes_to_human(size)} {how}" for size, how in ((files, "as files"), (values, "by value")) if size]
     duration = rough(MIGRATION_SECONDS + files / FILE_RATE + values / VALUE_RATE)
     message = (
         f"Copying and comparing takes roughly {duration}, {'all of it downtime' if joins else 'while the server runs'}:"
-        f" {bytes_to_human(files)} as files and {bytes_to_human(values)} by value."
+        f" {' and '.join(parts)}."
         f" The data nodes need {bytes_to_human((files + values) * replicas)} for that in all"
     )
     return finding("estimate", "info", message, "")

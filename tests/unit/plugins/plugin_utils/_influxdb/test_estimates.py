@@ -32,4 +32,7 @@ def test_a_migration_is_estimated_by_how_its_shards_travel():
         "Copying and comparing takes roughly 60 min, while the server runs: 90.00 GB as files and 1.00 GB by value."
         " The data nodes need 182.00 GB for that in all"
     )
-    assert "20 h, all of it downtime" in estimates.migration({"files": 0, "values": 91 * GB}, 2, True)["message"]
+    assert (
+        "20 h, all of it downtime: 84.75 GB by value."
+        in estimates.migration({"files": 0, "values": 91 * GB}, 2, True)["message"]
+    )
