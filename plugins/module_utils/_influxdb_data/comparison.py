@@ -75,7 +75,7 @@ class Comparison(object):
         later = Shard(self._captured.dirs, self._shard, self._borrowed()) if self._captured else Shard(self._dirs, self._shard)
         activity = Activity(self._periods, self._shard, later)
         try:
-            with Shard(self._snapshot.dirs, self._shard) as before, later, contextlib.closing(activity):
+            with contextlib.closing(activity), later, Shard(self._snapshot.dirs, self._shard) as before:
                 self._compare_shards(before, later, activity)
         finally:
             if self._live:

@@ -21,6 +21,7 @@ __metaclass__ = type
 import io
 import os
 import socket
+import sys
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -123,7 +124,7 @@ def capture(snapshot, opened):
                 record["wal"][shard] = _capture_wal(snapshot, os_path(shard), opened)
                 record["shards"][shard] = _capture_data(snapshot, os_path(shard))
             except (FleetError, EnvironmentError) as error:
-                print(error)
+                sys.stderr.write("{0}\n".format(error))
     write_json(os.path.join(snapshot.activity, "opened.json"), record)
 
 

@@ -136,7 +136,7 @@ class Replicas(object):
     def has_only(self, shard, owner, is_own):
         # type: (Shard, int, Callable[[str], bool]) -> bool
         """Return whether a replica has no other files than some."""
-        with self._using(owner) as (service, tls), contextlib.closing(service.files(shard.id, tls)) as files:
+        with self._files(shard, owner) as files:
             try:
                 return all(is_own(name) for name, _stream in files)
             except tarfile.ReadError:
@@ -146,7 +146,7 @@ class Replicas(object):
         # type: (Shard, int, Dict[str, List[int]]) -> bool
         """Read a replica back, and compare its files with their expected size and CRC-32. One that cannot be backed up lacks a file."""
         found = {}
-        with self._using(owner) as (service, tls), contextlib.closing(service.files(shard.id, tls)) as files:
+        with self._files(shard, owner) as files:
             try:
                 for name, stream in files:
                     if name not in expected:
@@ -164,7 +164,8 @@ class Replicas(object):
     def _send(self, shard, named, owners, outputs):
         # type: (Shard, List[Tuple[str, pieces.Piece]], List[int], List[Any]) -> Dict[str, List[int]]
         if owners:
-            with self._using(owners[0]) as (service, tls), service.restoring(shard.id, tls) as channel:
+            _address, service, tls = self._services[owners[0]]
+            with self._using(owners[0]), service.restoring(shard.id, tls) as channel:
                 return self._send(shard, named, owners[1:], outputs + [(owners[0], channel)])
         checksums = {}
         for name, piece in named:
@@ -187,6 +188,13 @@ class Replicas(object):
                     channel.sendall(chunk)
             self._step(len(chunk) * max(1, len(outputs)))
         return [size, crc & 0xFFFFFFFF]
+
+    @contextlib.contextmanager
+    def _files(self, shard, owner):
+        # type: (Shard, int) -> Iterator[Any]
+        _address, service, tls = self._services[owner]
+        with self._using(owner), contextlib.closing(service.files(shard.id, tls)) as files:
+            yield files
 
     @contextlib.contextmanager
     def _using(self, owner):

@@ -37,8 +37,8 @@ class Layout(object):
 
     def __init__(self, prefix_length, tails):
         # type: (int, List[bytes]) -> None
-        self.fields = [tail[: -RECORD.size] for tail in tails]
-        kinds, counts = zip(*[RECORD.unpack(tail[-RECORD.size :]) for tail in tails])
+        self.fields = [tail[: len(tail) - RECORD.size] for tail in tails]
+        kinds, counts = zip(*[RECORD.unpack_from(tail, len(field)) for tail, field in zip(tails, self.fields)])
         if max(kinds) > UNSIGNED or not min(counts) or self.fields != sorted(self.fields):
             raise ValueError("a record is malformed")
         sizes = [(prefix_length + len(field), ENTRY.size * count) for field, count in zip(self.fields, counts)]

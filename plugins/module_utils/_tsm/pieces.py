@@ -96,7 +96,8 @@ class Cutter(object):
     def add_fields(self, source):
         # type: (Any) -> None
         """Add a block for each field of each measurement in each shard."""
-        seen, current = set(), b""  # type: Set[Tuple[int, bytes]], bytes
+        seen = set()  # type: Set[Tuple[int, bytes]]
+        current = b""
         for names, records in source.batches():
             for shard, key, record in zip(self.shards(names), names, records):
                 series, _separator, field = key.partition(keys.SEPARATOR)

@@ -55,7 +55,10 @@ class Node:
                 assert worker.stdout
                 begun, cost = time.monotonic(), self.costs[label]
                 print(json.dumps(options), file=worker.stdin, flush=True)
-                result, cost["peak_mb"] = json.loads(worker.stdout.readline() or sys.exit(f"The step {label} failed."))
+                line = worker.stdout.readline()
+                if not line:
+                    sys.exit(f"The step {label} failed.")
+                result, cost["peak_mb"] = json.loads(line)
                 cost.update(collection=cpu_seconds(worker.pid), seconds=cost["seconds"] + time.monotonic() - begun)
                 return result
 
