@@ -17,16 +17,31 @@ Recording = Mapping[str, Any]
 Results = Sequence[Mapping[str, Any] | None]
 
 
-def compared(later: Results, earlier: Results, subject: str | None = None) -> dict[str, Any]:
+def compared(
+    later: Results,
+    earlier: Results,
+    subject: str | None = None,
+    previous: Mapping[str, Any] | None = None,
+    waited: float = 0,
+) -> dict[str, Any]:
     """Return a result like that of cloudant_sync, or msg and reason.
 
     Both lists hold a result for every member. The later checkpoints must have reached the earlier sequences.
-    subject limits the check to one node's pairs.
+    subject limits the check to one node's pairs. With the previous poll's result, which may be empty, see with_stall.
     """
     try:
-        return _compared(_recordings(later), _recordings(earlier), subject)
+        result = _compared(_recordings(later), _recordings(earlier), subject)
     except FleetError as error:
         return {**error.facts, "msg": str(error)}
+    return result if previous is None else with_stall(result, previous, float(waited))
+
+
+def with_stall(result: Mapping[str, Any], previous: Mapping[str, Any], waited: float) -> dict[str, Any]:
+    """Add stalled, the seconds since the most pairs were done or the fewest changes were pending. waited: since the first poll."""
+    before = previous.get("best") or {"done": -1, "pending": result["pending"], "waited": waited}
+    best = {"done": max(result["pairs"]["done"], before["done"]), "pending": min(result["pending"], before["pending"])}
+    best["waited"] = before["waited"] if best.items() <= before.items() else waited
+    return {**result, "best": best, "stalled": waited - best["waited"]}
 
 
 def formats(result: Mapping[str, Any]) -> dict[str, Any]:

@@ -23,32 +23,18 @@
 
 - name: Compare the checkpoints
   ansible.builtin.set_fact:
-    cloudant_db_compared: "{{ __cloudant_db_recorded_copies.results | dbfleet.upgrade.cloudant_db('compared', __earlier, cloudant_db_name) }}"
+    cloudant_db_compared: "{{ __cloudant_db_recorded_copies.results
+      | dbfleet.upgrade.cloudant_db('compared', __earlier, cloudant_db_name, cloudant_db_compared, __waited) }}"
     cloudant_db_copies: "{{ __cloudant_db_recorded_copies.results }}"
-    cloudant_db_waited: "{{ now().timestamp() - cloudant_db_sync_begun | float }}"
+    cloudant_db_waited: "{{ __waited }}"
   vars:
     __earlier: "{{ cloudant_db_copies or __cloudant_db_recorded_copies.results }}"
-
-- name: Record the progress
-  ansible.builtin.set_fact:
-    cloudant_db_sync_best:
-      done: "{{ [__done, __best_done] | map('int') | max }}"
-      pending: "{{ [__pending, __best_pending] | map('int') | min }}"
-      waited: "{{ cloudant_db_waited }}"
-  vars:
-    __done: "{{ cloudant_db_compared.pairs.done }}"
-    __pending: "{{ cloudant_db_compared.pending }}"
-    __best_done: "{{ cloudant_db_sync_best.done | default(-1) }}"
-    __best_pending: "{{ cloudant_db_sync_best.pending | default(__pending) }}"
-  when:
-    - not cloudant_db_compared.in_sync | default(true)
-    - __done | int > __best_done | int or __pending | int < __best_pending | int
+    __waited: "{{ now().timestamp() - cloudant_db_sync_begun | float }}"
 
 - name: Fail on an error or without progress
   ansible.builtin.fail:
     msg: "{{ cloudant_db_compared | dbfleet.upgrade.cloudant_db('not_in_sync', cloudant_db_sync_limit) }}"
-  when: cloudant_db_compared.msg is defined or not cloudant_db_compared.in_sync
-    and cloudant_db_waited | float - cloudant_db_sync_best.waited | float >= cloudant_db_sync_limit | int
+  when: cloudant_db_compared.msg is defined or not cloudant_db_compared.in_sync and cloudant_db_compared.stalled >= cloudant_db_sync_limit | int
 
 - name: Wait for internal replication
   ansible.builtin.pause:

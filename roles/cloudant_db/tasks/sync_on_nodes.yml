@@ -3,7 +3,7 @@
 - name: Start the sync timer
   ansible.builtin.set_fact:
     cloudant_db_sync_begun: "{{ now().timestamp() }}"
-    cloudant_db_sync_best: {}
+    cloudant_db_compared: {}
     cloudant_db_copies: []
 
 - name: Compare the replicas
