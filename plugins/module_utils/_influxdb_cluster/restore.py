@@ -10,7 +10,6 @@ __metaclass__ = type
 
 import collections
 import os
-import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
@@ -21,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     read_marker,
     unpack_meta,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import PAUSE, POLLS
@@ -71,7 +71,7 @@ def restore(params, meta, run_command, clock, sleep, check_mode):
 
 def _timestamp(seconds):
     # type: (float) -> str
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
+    return format_time(int(seconds) * BILLION)
 
 
 def _portable_marker(directory, database):

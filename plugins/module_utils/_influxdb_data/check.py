@@ -79,8 +79,7 @@ class Check(job.Job):
                 live.skip = {}
                 collections.deque(live.columns(), 0)
             result.update(conflict=self._conflict(task.path, live), size=_size(live))
-        bad = shards.names(directory, tsm_file.REJECTED)
-        result["unserved"] = ["The server set {0} aside as corrupt".format(path_text(os.path.join(directory, name))) for name in bad]
+        result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
         if found.get("counts"):
             result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
             result.update(counts=found["counts"], names=found["names"])

@@ -178,14 +178,14 @@ class Comparison(object):
         if self._current is None:
             self._live = Shard(self._dirs, self._shard).__enter__()  # pylint: disable=unnecessary-dunder-call
             self._current = Cursor(self._live.columns())
-        return _points(self._current.get(key, []), start, end)
+        return column.points_between(self._current.get(key, []), start, end)
 
     def _flushed_since(self, new, start, end):
         # type: (List[Any], int, int) -> Dict[int, Any]
         """Return the points that were flushed after clients could connect. They count as theirs, because the WAL no longer shows."""
         latest = max([0] + [tsm_file.generation(name) for name in self._expected])
         files = [part for part in new if part[0] and tsm_file.generation(part[0].name) > latest]
-        return _points([part for part in files if part[0].status.st_mtime >= self._periods[0].start], start, end)
+        return column.points_between([part for part in files if part[0].status.st_mtime >= self._periods[0].start], start, end)
 
     def _count(self, kind, key, time):
         # type: (str, bytes, int) -> None
@@ -215,11 +215,6 @@ def _starts_with(path, other, size):
     """Return whether a file begins with the whole of another, which has that size."""
     with io.open(path, "rb") as stream, io.open(other, "rb") as prefix:
         return all(stream.read(len(chunk)) == chunk for chunk in iter(lambda: prefix.read(tsm_file.CHUNK), b"")) and prefix.tell() == size
-
-
-def _points(parts, start, end):
-    # type: (List[Any], int, int) -> Dict[int, Any]
-    return column.points([block for block in column.blocks(parts) if block.first <= end and block.last >= start], start, end)
 
 
 def _differing_parts(old, new, unchanged):

@@ -254,7 +254,7 @@ def _mismatches(probe, rows):
         else:
             is_absent = all(row.get(field) is None for row in found)
             mismatches.append((field, "the server returns nothing" if is_absent else "the server returns another value"))
-    return mismatches and sorted(mismatches)
+    return sorted(mismatches)
 
 
 def _is_served_as(stored, served):

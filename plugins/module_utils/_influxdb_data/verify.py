@@ -32,7 +32,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import AS_STORED, Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, set_aside
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
 
 try:
@@ -105,8 +105,7 @@ class Verification(job.Job):
 
     def _damage(self, path, error):
         # type: (str, Damaged) -> str
-        directory = os.path.join(self.dirs["data"], os_path(path))
-        rejected = [path_text(os.path.join(directory, name)) for name in names(directory, tsm_file.REJECTED)]
+        rejected = set_aside(os.path.join(self.dirs["data"], os_path(path)))
         return error.sentence + ("; the server set {0} aside".format(name_list(rejected)) if rejected else "")
 
     def _compare(self, task):

@@ -176,8 +176,9 @@ class Comparison(job.Job):
         record = self._total.record(len({number for span in self.due for number in span.ids}), self._skipped, self.accepted)
         if self._has_expired:
             record["notes"].append("Values older than the duration of their retention policy are neither copied nor compared")
-        if self.source.set_aside():
-            record["notes"].append("Not migrated, because the source set them aside as corrupt: " + name_list(self.source.set_aside()))
+        set_aside = self.source.set_aside()
+        if set_aside:
+            record["notes"].append("Not migrated, because the source set them aside as corrupt: " + name_list(set_aside))
         if not all(reader.is_typed for reader in self.readers):
             record["notes"].append("The target responds in JSON, which does not distinguish a whole float from an integer")
         self.record.update({kind + "_values": self._total.count(kind) for kind in COUNTED})

@@ -56,8 +56,8 @@ class Files(object):
         # type: (Any, str, Callable[[], bool]) -> Optional[Baseline]
         """Return None if the span must be sent by value. prepare() makes the target create shards with the span's bounds, if it can."""
         replicas, previous = self.replicas(span), self._job.state.baseline(span)
-        shards = None if replicas.obstacle else replicas.shards(span)
-        sent = previous.files if shards and previous.files and set(previous.files["shards"]) == {str(one.id) for one in shards} else {}
+        shards = replicas.shards(span)
+        sent = previous.files if previous.files and _went_to(previous.files, shards) else {}
         if shards is None or (sent and sent["source"] != version):
             return None
         if sent and previous.version and self.is_intact(span, sent):
@@ -124,8 +124,8 @@ class Files(object):
         # type: (Any, Dict[str, Any]) -> bool
         """Return whether every replica has the files that were sent, and no others."""
         replicas = self.replicas(span)
-        shards = None if replicas.obstacle else replicas.shards(span)
-        if not shards or set(sent["shards"]) != {str(one.id) for one in shards}:
+        shards = replicas.shards(span)
+        if not _went_to(sent, shards):
             return False
         copies = [(shard, owner, sent["shards"][str(shard.id)]) for shard in shards for owner in shard.owners]
         return all(self._job.parallel(lambda copy: self._job.retried(replicas.has_exactly, *copy), copies))
@@ -141,3 +141,9 @@ class Files(object):
         task = Task(path_text(span.paths[0]), {}, float("inf"), Throttle(0))
         found = Search(NodeApi(server), span.dirs, task, 0.0).run(Probes(source))
         return not found["counts"] and not found["skipped"]
+
+
+def _went_to(sent, shards):
+    # type: (Dict[str, Any], Optional[List[Any]]) -> bool
+    """A database that was dropped and created again has other shard ids."""
+    return bool(shards) and set(sent["shards"]) == {str(one.id) for one in shards or ()}

@@ -72,6 +72,10 @@ class Nodes(object):
         reply = self.send("GET", _query_path(text, database))
         return _rows(self.url, text, reply)
 
+    def diagnostics(self):
+        # type: () -> Dict[str, Any]
+        return {key: value for row in self.query("SHOW DIAGNOSTICS") for key, value in row.items()}
+
     def execute(self, text):
         # type: (str) -> None
         _rows(self.url, text, self.send("POST", "/query", to_bytes(urlencode({"q": to_bytes(text)})), FORM))
@@ -175,6 +179,12 @@ def rejected(url, text):
     # type: (str, str) -> FleetError
     remedy = "set username and password to those of a user created WITH ALL PRIVILEGES"
     return FleetError("{0} refuses the credentials: {1}".format(url, text), "an administrator", remedy, reason="credentials")
+
+
+def write_path(place, consistency):
+    # type: (Any, str) -> str
+    names = [("db", to_bytes(place.database)), ("rp", to_bytes(place.policy))]
+    return "/write?" + urlencode(names + [("precision", "ns"), ("consistency", consistency)])
 
 
 def _query_path(text, database=""):

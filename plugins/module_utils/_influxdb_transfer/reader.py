@@ -175,7 +175,7 @@ class Reader(object):
         # type: () -> int
         """Return max-select-series of InfluxDB Cluster; 0 for other products."""
         with contextlib.closing(Nodes([self._server], 0, time.time, time.sleep)) as node:
-            found = {key: value for row in node.query("SHOW DIAGNOSTICS") for key, value in row.items()}
+            found = node.diagnostics()
         return int(found.get(SERIES_LIMIT, 0)) if is_open_cluster(found.get("Version", "")) else 0
 
     def _chunks(self, place, selections, tags=()):

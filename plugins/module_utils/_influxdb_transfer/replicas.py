@@ -16,18 +16,14 @@ import tarfile
 import time
 import zlib
 
-try:
-    from urllib.parse import urlencode
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
-from ansible.module_utils.common.text.converters import to_bytes, to_native
+from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_shards, version_tuple
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup_service import BackupService
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import write_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place, extent
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import pieces
@@ -65,7 +61,7 @@ class Replicas(object):
 
     def _addresses(self, params):
         # type: (Dict[str, Any]) -> Dict[int, Any]
-        version = {key: value for row in self._nodes.query("SHOW DIAGNOSTICS") for key, value in row.items()}.get("Version", "")
+        version = self._nodes.diagnostics().get("Version", "")
         if is_open_cluster(version):
             rows = native([row for row in self._nodes.query("SHOW SERVERS") if row["_name"] == "data_nodes"])
             return {row["id"]: row["tcp_addr"].rpartition(":")[::2] for row in rows}
@@ -90,7 +86,9 @@ class Replicas(object):
 
     def shards(self, span):
         # type: (Any) -> Optional[List[Shard]]
-        """Return the shards with a span's bounds, in the order of the cluster's hash. None if others overlap it."""
+        """Return the shards with a span's bounds, in the order of the cluster's hash. None if others overlap it, or with an obstacle."""
+        if self.obstacle:
+            return None
         found, groups = [], set()
         for one in native(read_shards(self._nodes)):
             first, last, _number = extent(parse_time(one["start"]), parse_time(one["end"]), one["id"])
@@ -122,8 +120,7 @@ class Replicas(object):
 
     def _write_rejected(self, span, series):
         # type: (Any, bytes) -> None
-        options = [("db", to_bytes(span.place.database)), ("rp", to_bytes(span.place.policy)), ("consistency", "all")]
-        self._nodes.send("POST", "/write?" + urlencode(options), b"%s v=1 %d" % (series, span.last))
+        self._nodes.send("POST", write_path(span.place, "all"), b"%s v=1 %d" % (series, span.last))
 
     def _exists(self, span, shard):
         # type: (Any, Shard) -> bool

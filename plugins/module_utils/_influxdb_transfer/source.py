@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, storage_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import set_aside, storage_files
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -117,7 +117,7 @@ class Source(object):
         # type: () -> List[str]
         """Return the files that the server renamed because it could not open them. They may hold the only copy of their values."""
         directories = {os.path.join(self.dirs["data"], path) for span in self.spans for path in span.paths}
-        return sorted(path_text(os.path.join(one, name)) for one in directories for name in names(one, tsm_file.REJECTED))
+        return sorted(path for one in directories for path in set_aside(one))
 
     def gaps(self, place, others):
         # type: (Place, List[Extent]) -> List[Span]

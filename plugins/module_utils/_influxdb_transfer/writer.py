@@ -14,10 +14,7 @@ import zlib
 
 try:
     from queue import Queue
-    from urllib.parse import urlencode
 except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
-
     from Queue import Queue  # type: ignore[import-not-found, no-redef]
 
 from ansible.module_utils.common.text.converters import to_bytes
@@ -31,6 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
     REFUSAL,
     TOO_FEW,
     Nodes,
+    write_path,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
@@ -214,7 +212,7 @@ class Writer(object):
         # type: (Nodes, Any, bytes, int) -> str
         """Return why the target did not store all values, or ""."""
         level = ONE if self._clock() < self._lenient_until else ALL
-        request = ("POST", _path(place, level), _compressed(lines), {"Content-Encoding": "gzip"})
+        request = ("POST", write_path(place, level), _compressed(lines), {"Content-Encoding": "gzip"})
         reply = nodes.send(*request)
         text = connection.error_text(reply.text)
         if reply.code == 204:
@@ -274,12 +272,6 @@ def _full(failing, text):
         remedy="free disk space there, restart its service, and run again to resume. If the disk is not full, see its log",
         reason="full",
     )
-
-
-def _path(place, level):
-    # type: (Any, str) -> str
-    names = [("db", to_bytes(place.database)), ("rp", to_bytes(place.policy))]
-    return "/write?" + urlencode(names + [("precision", "ns"), ("consistency", level)])
 
 
 def _compressed(lines):

@@ -14,9 +14,8 @@ __metaclass__ = type
 
 import bisect
 import operator
-import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, wal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, index, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import RANGE
@@ -147,7 +146,7 @@ def blocks(column):
 def reaches(part, first, last):
     # type: (Any, int, int) -> bool
     """Return whether a part may have points in a time range, without making its blocks."""
-    times = struct.Struct(">" + "qq12x" * (len(part[1]) // ENTRY.size)).unpack(part[1]) if part[0] else (first,)
+    times = index.times(part[1]) if part[0] else (first,)
     return bool(min(times) <= last and max(times) >= first)
 
 
@@ -217,7 +216,7 @@ def _first_entry(entries):
     """Of blocks that begin at the same time, the last overrides."""
     if len(entries) == ENTRY.size:
         return ENTRY.unpack(entries)
-    firsts = struct.unpack(">" + "q20x" * (len(entries) // ENTRY.size), entries)[::-1]
+    firsts = index.times(entries)[-2::-2]
     return ENTRY.unpack_from(entries, len(entries) - ENTRY.size * (1 + firsts.index(min(firsts))))
 
 
@@ -227,7 +226,12 @@ def _first_logged(log):
     return min(values.items()) if values else None
 
 
+def points_between(column, start, end):
+    # type: (Sequence[Any], int, int) -> Dict[int, Any]
+    return points([block for block in blocks(column) if block.first <= end and block.last >= start], start, end)
+
+
 def point_at(column, time):
     # type: (Sequence[Any], int) -> Optional[Tuple[int, Any]]
-    found = points([block for block in blocks(column) if block.first <= time <= block.last], time, time)
+    found = points_between(column, time, time)
     return found.popitem() if found else None

@@ -29,6 +29,12 @@ ENTRY = struct.Struct(">qqQI")
 REMEMBERED_KEYS = 50000
 
 
+def times(entries):
+    # type: (bytes) -> Tuple[int, ...]
+    """Return the first and the last timestamp of each ENTRY, alternately."""
+    return struct.Struct(">" + "qq12x" * (len(entries) // ENTRY.size)).unpack(entries)
+
+
 class Layout(object):
     """Consecutive keys of one series. A tail is a field with its RECORD.
 

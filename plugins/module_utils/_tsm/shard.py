@@ -50,6 +50,12 @@ def names(directory, suffix):
     return [name for name in list_dir(directory) if name.endswith(suffix)]
 
 
+def set_aside(directory):
+    # type: (str) -> List[str]
+    """Return the paths of the TSM files that the server renamed because it could not open them."""
+    return [path_text(os.path.join(directory, name)) for name in names(directory, ".tsm.bad")]
+
+
 def storage_files(dirs, path):
     # type: (Dict[str, str], str) -> List[Tuple[str, os.stat_result]]
     """Return the path and status of a shard's WAL segments, TSM files and tombstones that have content."""

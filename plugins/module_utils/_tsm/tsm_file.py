@@ -18,14 +18,14 @@ from itertools import chain
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged, parsing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, Parser
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, Parser, times
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SUFFIX, REJECTED = ".tsm", ".tsm.bad"
+SUFFIX = ".tsm"
 HEADER = b"\x16\xd1\x16\xd1\x01"
 DIGEST_OF_HEADER = zlib.crc32(HEADER) & 0xFFFFFFFF
 FOOTER = struct.Struct(">Q")
@@ -192,8 +192,8 @@ def _runs(offsets, sizes):
 
 def _overlap(by_key, entries):
     # type: (List[bytes], bytes) -> bool
-    times = struct.Struct(">" + "qq12x" * (len(entries) // ENTRY.size)).unpack(entries)
-    firsts, lasts, start = times[0::2], times[1::2], 0
+    bounds = times(entries)
+    firsts, lasts, start = bounds[0::2], bounds[1::2], 0
     for own in by_key:
         end = start + len(own) // ENTRY.size
         if any(map(operator.le, firsts[start + 1 : end], lasts[start : end - 1])):
