@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.filter import cloudant_to_new_cluster
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_info
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import load
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
 
 # This is a migration's first action. What it imports is inherited by all later task processes.

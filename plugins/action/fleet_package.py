@@ -25,7 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.filter import (
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import load
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import signature

@@ -18,9 +18,9 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb import keys
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.config import Merge, merge
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.config_rollback import carry_back
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import keys
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import Merge, merge
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config_rollback import carry_back
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import decode, mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 

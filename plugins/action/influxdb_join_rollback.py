@@ -12,7 +12,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_to_enterprise.join_rollback import plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.join_rollback import plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 
 ARGUMENTS: dict[str, Any] = {

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: cloudant_db
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Compute facts and findings for a database node of CouchDB or Cloudant Local
 description:
-  - Applies one of the pure functions of C(plugin_utils/_cloudant) to module results.
+  - Applies one of the pure functions of C(plugin_utils/_products/cloudant) to module results.
   - Internal to the role P(dbfleet.upgrade.cloudant_db#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
@@ -37,14 +37,14 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("chain",),
+    "_deprecated.functions": ("chain",),
     "_engine.inventory": ("members",),
-    "_cloudant.db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
-    "_cloudant.db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
-    "_cloudant.db.configuration": ("listens_at", "of_configuration", "of_defaults", "ready", "setting"),
-    "_cloudant.db.detection": ("addresses", "hides_name", "kept", "looked_at", "summary"),
-    "_cloudant.db.formats": ("of_format", "of_new_formats", "of_written_formats", "record"),
-    "_cloudant.db.health": (
+    "_products.cloudant_db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
+    "_products.cloudant_db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
+    "_products.cloudant_db.configuration": ("listens_at", "of_configuration", "of_defaults", "ready", "setting"),
+    "_products.cloudant_db.detection": ("addresses", "hides_name", "kept", "looked_at", "summary"),
+    "_products.cloudant_db.formats": ("of_format", "of_new_formats", "of_written_formats", "record"),
+    "_products.cloudant_db.health": (
         "excused",
         "not_as_wanted",
         "not_serving",
@@ -54,13 +54,13 @@ FUNCTIONS = {
         "stranded",
         "tells_all",
     ),
-    "_cloudant.db.preflight": ("preflight",),
-    "_cloudant.db.verification": ("difference_message", "fingerprint", "proved", "unaccepted"),
-    "_cloudant.db.weatherreport": ("of_weather",),
+    "_products.cloudant_db.preflight": ("preflight",),
+    "_products.cloudant_db.verification": ("difference_message", "fingerprint", "proved", "unaccepted"),
+    "_products.cloudant_db.weatherreport": ("of_weather",),
     "_node.changes": ("read_note",),
     "_node.checks": ("of_way_back",),
-    "_cloudant.copies": ("compared",),
-    "_cloudant.deprecated": (
+    "_products.cloudant.copies": ("compared",),
+    "_deprecated.cloudant": (
         "changed_security",
         "counted",
         "former_formats",
@@ -69,7 +69,7 @@ FUNCTIONS = {
         "shares",
         "without_baseline",
     ),
-    "_cloudant.local": (
+    "_products.cloudant.local": (
         "cut_off",
         "erlang_names",
         "not_in_sync",

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: cloudant_lb
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Compute facts and findings for a load balancer
 description:
-  - Applies one of the pure functions of C(plugin_utils/_cloudant/lb) to module results.
+  - Applies one of the pure functions of C(plugin_utils/_products/cloudant_lb) to module results.
   - Internal to the role P(dbfleet.upgrade.cloudant_lb#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
@@ -37,7 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
-    "_cloudant.lb.detection": (
+    "_products.cloudant_lb.detection": (
         "cloudant_release",
         "configuration",
         "detected",
@@ -47,10 +47,10 @@ FUNCTIONS = {
         "start_error",
         "summary",
     ),
-    "_cloudant.lb.peers": ("addresses_of", "balancers", "holders", "holds", "lost", "others", "serving"),
-    "_cloudant.lb.preflight": ("going_on", "last_balancer", "of_packages", "preflight"),
-    "_cloudant.lb.records": ("compared", "mark", "noted", "swaps", "watched"),
-    "_cloudant.deprecated": ("reading",),
+    "_products.cloudant_lb.peers": ("addresses_of", "balancers", "holders", "holds", "lost", "others", "serving"),
+    "_products.cloudant_lb.preflight": ("going_on", "last_balancer", "of_packages", "preflight"),
+    "_products.cloudant_lb.records": ("compared", "mark", "noted", "swaps", "watched"),
+    "_deprecated.cloudant": ("reading",),
     "_node.changes": ("downtime",),
 }
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: cloudant_to_new_cluster
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Helper functions of the CouchDB migration
 description:
-  - Applies a function of C(plugin_utils/_cloudant/migration) to the input.
+  - Applies a function of C(plugin_utils/_products/cloudant_to_new_cluster) to the input.
   - Internal to the role P(dbfleet.upgrade.cloudant_to_new_cluster#role). The functions can change in any version.
 positional: function
 extends_documentation_fragment:
@@ -37,13 +37,13 @@ _value:
 """
 
 FUNCTIONS = {
-    "_cloudant.migration.batch": ("baselines", "target_since"),
-    "_cloudant.migration.deprecated": ("differing", "final_comparison", "fingerprint", "note", "same", "without"),
-    "_cloudant.migration.disk": ("data_directory", "disk_findings"),
-    "_cloudant.migration.hosts": ("mates", "new_server", "nodes", "url"),
-    "_cloudant.migration.results": ("assess", "changed", "lacking", "losses", "refused", "verdict"),
-    "_cloudant.migration.signatures": ("copied", "preflight", "scene", "summary"),
-    "_cloudant.migration.state": ("finished", "load", "sequences"),
+    "_products.cloudant_to_new_cluster.batch": ("baselines", "target_since"),
+    "_deprecated.cloudant_migration": ("differing", "final_comparison", "fingerprint", "note", "same", "without"),
+    "_products.cloudant_to_new_cluster.disk": ("data_directory", "disk_findings"),
+    "_products.cloudant_to_new_cluster.hosts": ("mates", "new_server", "nodes", "url"),
+    "_products.cloudant_to_new_cluster.results": ("assess", "changed", "lacking", "losses", "refused", "verdict"),
+    "_products.cloudant_to_new_cluster.signatures": ("copied", "preflight", "scene", "summary"),
+    "_products.cloudant_to_new_cluster.state": ("finished", "load", "sequences"),
     "_node.changes": ("read_note",),
     "_node.checks": ("some",),
 }

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: fleet
@@ -37,10 +37,10 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("package_of", "unproved", "wave_places", "without"),
+    "_deprecated.functions": ("package_of", "unproved", "wave_places", "without"),
     "_cleanup": ("cleanup_listing", "cleanup_peers", "cleanup_refusal"),
     "_engine.detection": ("detected", "machine", "plan_nodes", "role_of"),
-    "_engine.errors": ("hook_reason", "reason", "unseen"),
+    "_steps.errors": ("hook_reason", "reason", "unseen"),
     "_engine.hooks": ("after_hook_failure", "hooks_finished", "succeeded"),
     "_engine.inventory": ("members",),
     "_engine.packages": ("moves", "packages", "packages_of", "swap_package", "way_back"),

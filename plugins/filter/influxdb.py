@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: influxdb
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Apply a function of the role influxdb
 description:
-  - Applies a function from C(plugin_utils/_influxdb) to the facts of a node.
+  - Applies a function from C(plugin_utils/_products/influxdb) to the facts of a node.
   - Intended for the role P(dbfleet.upgrade.influxdb#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -37,12 +37,12 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("copies_id",),
-    "_influxdb.indexes": (
+    "_deprecated.functions": ("copies_id",),
+    "_products.influxdb.indexes": (
         "rollback_index_findings",
         "storage",
     ),
-    "_influxdb.arguments": (
+    "_products.influxdb.arguments": (
         "conversion",
         "databases",
         "expected_shards",
@@ -52,7 +52,7 @@ FUNCTIONS = {
         "metastore",
         "ready",
     ),
-    "_influxdb.node": (
+    "_products.influxdb.node": (
         "asked",
         "asked_again",
         "asked_for_names",
@@ -62,10 +62,10 @@ FUNCTIONS = {
         "served_from",
         "why_not",
     ),
-    "_influxdb.preflight": ("preflight", "rehearsed", "with_copies"),
-    "_influxdb.rollback": ("kept", "lost_on_the_way_back", "unproved"),
-    "_influxdb.summaries": ("compared", "config_summary", "summary"),
-    "_influxdb.verification": (
+    "_products.influxdb.preflight": ("preflight", "rehearsed", "with_copies"),
+    "_products.influxdb.rollback": ("kept", "lost_on_the_way_back", "unproved"),
+    "_products.influxdb.summaries": ("compared", "config_summary", "summary"),
+    "_products.influxdb.verification": (
         "combined",
         "data_findings",
         "local_url",
@@ -75,7 +75,7 @@ FUNCTIONS = {
         "snapshot_option",
         "stale_baseline",
     ),
-    "_influxdb.trial": ("trial_lines", "trial_outcome", "trial_refusal", "trial_report"),
+    "_products.influxdb.trial": ("trial_lines", "trial_outcome", "trial_refusal", "trial_report"),
     "_node.changes": (
         "downtime",
         "swaps",

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: influxdb_enterprise
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Call a helper function of the influxdb_enterprise role
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise) to module results.
+  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_enterprise) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_enterprise#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:
@@ -37,14 +37,14 @@ _value:
 """
 
 FUNCTIONS = {
-    "_influxdb.arguments": ("files_of_service",),
-    "_influxdb_enterprise.balancers": (
+    "_products.influxdb.arguments": ("files_of_service",),
+    "_products.influxdb_enterprise.balancers": (
         "balancer_names",
         "leaving",
         "left",
         "of_balancers",
     ),
-    "_influxdb_enterprise.checks": (
+    "_products.influxdb_enterprise.checks": (
         "against_the_way_back",
         "is_draining",
         "is_uniform",
@@ -54,12 +54,12 @@ FUNCTIONS = {
         "of_key",
         "preflight",
     ),
-    "_influxdb_enterprise.indexes": (
+    "_products.influxdb_enterprise.indexes": (
         "index_findings",
         "storage",
     ),
-    "_influxdb_enterprise.instances": ("instance_findings", "kind_of"),
-    "_influxdb_enterprise.node": (
+    "_products.influxdb_enterprise.instances": ("instance_findings", "kind_of"),
+    "_products.influxdb_enterprise.node": (
         "addresses",
         "config_path",
         "configured",
@@ -81,7 +81,7 @@ FUNCTIONS = {
         "unknown_shards",
         "unproved",
     ),
-    "_influxdb_enterprise.peers": ("candidates", "peer_findings", "peers"),
+    "_products.influxdb_enterprise.peers": ("candidates", "peer_findings", "peers"),
     "_node.changes": (
         "downtime",
         "swaps",

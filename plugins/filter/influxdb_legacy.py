@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: influxdb_legacy
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Process the facts of an InfluxDB 0.7 or 0.8 node
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_legacy) to module results.
+  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_legacy) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_legacy#role). The functions may change with any release.
 positional: function
 extends_documentation_fragment:
@@ -37,8 +37,8 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("behind", "turn"),
-    "_influxdb_legacy.node": (
+    "_deprecated.functions": ("behind", "turn"),
+    "_products.influxdb_legacy.node": (
         "address",
         "asked",
         "cluster_of",
@@ -51,15 +51,15 @@ FUNCTIONS = {
         "swap_due",
         "timed",
     ),
-    "_influxdb_legacy.preflight": ("preflight",),
-    "_influxdb_legacy.rollback": ("absent", "lost_on_the_way_back"),
-    "_influxdb_legacy.verification": ("compared", "is_proved", "not_all_migrated", "valid_proofs"),
+    "_products.influxdb_legacy.preflight": ("preflight",),
+    "_products.influxdb_legacy.rollback": ("absent", "lost_on_the_way_back"),
+    "_products.influxdb_legacy.verification": ("compared", "is_proved", "not_all_migrated", "valid_proofs"),
     "_node.changes": (
         "downtime",
         "read_note",
         "swaps",
     ),
-    "_influxdb_legacy.spaces": (
+    "_products.influxdb_legacy.spaces": (
         "in_order_of_creation",
         "not_as_wished",
         "wished",

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: influxdb_rebalance
@@ -17,7 +17,7 @@ author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
 short_description: Call a helper function of the influxdb_rebalance role
 description:
-  - Applies one of the pure functions of C(plugin_utils/_influxdb_enterprise/rebalancing.py) to module results.
+  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_enterprise/rebalancing.py) to module results.
   - Made for the role P(dbfleet.upgrade.influxdb_rebalance#role). The functions may change with any version.
 positional: function
 extends_documentation_fragment:
@@ -37,9 +37,9 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("differences",),
-    "_influxdb_enterprise.inventory": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
-    "_influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
+    "_deprecated.functions": ("differences",),
+    "_products.influxdb_enterprise.inventory": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
+    "_products.influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
 }
 
 

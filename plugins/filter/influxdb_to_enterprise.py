@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
 
 DOCUMENTATION = r"""
 name: influxdb_to_enterprise
@@ -37,10 +37,10 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated": ("compared_with",),
-    "_influxdb_enterprise.inventory": ("addresses", "hosts_of"),
-    "_influxdb_to_enterprise.checks": ("against_the_move",),
-    "_influxdb_to_enterprise.migration": (
+    "_deprecated.functions": ("compared_with",),
+    "_products.influxdb_enterprise.inventory": ("addresses", "hosts_of"),
+    "_products.influxdb_to_enterprise.checks": ("against_the_move",),
+    "_products.influxdb_to_enterprise.migration": (
         "added",
         "comparison_failure",
         "databases",
@@ -51,7 +51,7 @@ FUNCTIONS = {
         "with_metadata",
         "writers",
     ),
-    "_influxdb_to_enterprise.join_checks": (
+    "_products.influxdb_to_enterprise.join_checks": (
         "cluster_findings",
         "data_findings",
         "host_findings",
@@ -60,8 +60,8 @@ FUNCTIONS = {
         "resume_findings",
         "rollback_findings",
     ),
-    "_influxdb_to_enterprise.join_config": ("config_facts", "node_config"),
-    "_influxdb_to_enterprise.join_facts": (
+    "_products.influxdb_to_enterprise.join_config": ("config_facts", "node_config"),
+    "_products.influxdb_to_enterprise.join_facts": (
         "free_space",
         "is_member",
         "join_changes",

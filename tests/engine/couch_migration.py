@@ -11,14 +11,14 @@ from dataclasses import dataclass, field
 from importlib import import_module
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
     batch,
     findings,
     hosts,
     results,
     state,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 
 Json = dict[str, Any]
 

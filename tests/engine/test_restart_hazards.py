@@ -16,7 +16,7 @@ import pytest
 from trial import Trial, close_segment
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb.verification import data_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import data_findings
 from dbfleet_lab.shell import wait_until
 
 extra = pytest.mark.extra

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import with_stall
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import with_stall
 
 TASKS = Path(__file__).parents[2] / "roles/cloudant_db/tasks"
 POLL = {

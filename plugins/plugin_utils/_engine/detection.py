@@ -12,10 +12,6 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.footprint import footprint
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import configured
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import cluster_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import moves
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
@@ -27,6 +23,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Recovery,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
+
+from .footprint import footprint
+from .hooks import configured
+from .inventory import cluster_of
+from .packages import moves
 
 LOST = "the connection was lost while the node was inspected"
 

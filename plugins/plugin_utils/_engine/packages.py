@@ -10,10 +10,11 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import FROM_PACKAGE, package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
+
+from .settings import requested
 
 
 def moves(path: str) -> bool:

@@ -14,9 +14,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import clusters
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import requested
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, finding
@@ -27,6 +24,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Outcome,
     Severity,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+
+from .inventory import clusters
+from .settings import requested
 
 
 def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: Facts) -> dict[str, list[dict[str, Any]]]:

@@ -9,17 +9,18 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hooks import hook_files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.inventory import in_slice
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.packages import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.peers import outside_peers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.settings import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import job_name
+
+from .hooks import hook_files
+from .inventory import in_slice
+from .packages import packages
+from .peers import outside_peers
+from .settings import (
     deadline_time,
     settings,
     soak_seconds,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import job_name
 
 
 def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:

@@ -11,8 +11,9 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+from .checks import finding, some
 
 _REMEDIES: Mapping[str, str] = {
     "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and remove it from /etc/fstab"

@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package
+
+from .model import Package
 
 MAGIC = b"\x1f\x8b"
 

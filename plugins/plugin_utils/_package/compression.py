@@ -16,7 +16,8 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import damaged
+
+from .model import damaged
 
 try:
     import zstandard

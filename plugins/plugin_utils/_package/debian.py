@@ -16,8 +16,9 @@ from typing import Any, BinaryIO
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import RELATIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.compression import Payload
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DEFAULTS, Package, damaged
+
+from .compression import Payload
+from .model import DEFAULTS, Package, damaged
 
 MAGIC = b"!<arch>\n"
 _AR_HEADER = 60

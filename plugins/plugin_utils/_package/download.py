@@ -17,8 +17,9 @@ from urllib.parse import unquote, urlsplit
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import Checksum
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of
+
+from .checksum import Checksum
+from .reading import digest_of
 
 try:
     import requests

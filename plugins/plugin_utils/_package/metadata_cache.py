@@ -17,7 +17,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import rebuild as deb_rebuild
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import archive, debian, installer, model, redhat
+
+from . import archive, debian, installer, model, redhat
 
 _READERS = (_release, deb_rebuild, rpm_file, tar_file, archive, debian, installer, model, redhat)
 

@@ -23,10 +23,11 @@ from typing import BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import archive, debian, redhat
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.installer import SUFFIX, read_installer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.metadata_cache import load, store
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DOWNLOAD_AGAIN, Package, damaged
+
+from . import archive, debian, redhat
+from .installer import SUFFIX, read_installer
+from .metadata_cache import load, store
+from .model import DOWNLOAD_AGAIN, Package, damaged
 
 _CHUNK = 1 << 20
 _DAMAGED = (tarfile.TarError, EOFError, lzma.LZMAError, zlib.error, gzip.BadGzipFile)

@@ -12,8 +12,9 @@ from typing import Any, BinaryIO
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.compression import Payload
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import DEFAULTS, Package, damaged
+
+from .compression import Payload
+from .model import DEFAULTS, Package, damaged
 
 MAGIC = rpm_file.LEAD
 _MD5 = rpm_file.SIGNATURE["MD5"][0]

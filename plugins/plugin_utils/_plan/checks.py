@@ -11,14 +11,15 @@ from dataclasses import replace
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+from .model import (
     Finding,
     Node,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import untested
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+from .path import Path
+from .resolve import untested
+from .verdict import names
 
 # The planner's own blockers, and those that appear after planning: always valid in fleet_accept.
 _OWN_BLOCKERS = (

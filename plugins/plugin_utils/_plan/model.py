@@ -11,8 +11,9 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Step
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
+
+from .path import Step
 
 SCHEMA = 1
 SEVERITIES = ("error", "blocker", "warning", "info")

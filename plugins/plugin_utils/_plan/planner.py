@@ -12,7 +12,9 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.checks import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of
+
+from .checks import (
     check_names,
     flag_duplicate_machines,
     node_findings,
@@ -20,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.checks impor
     path_findings,
     unknown_accepts,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from .model import (
     FORWARD,
     GO,
     NOTHING,
@@ -37,27 +39,26 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     read_node,
     read_options,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import (
+from .path import Path
+from .paths import PATHS
+from .resolve import (
     Nothing,
     Refusal,
     resolve,
     revision_path,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.rollback import (
+from .rollback import (
     plan_rollback,
     refuse_without_backup,
     skip_rolled_back,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.schedule import (
+from .schedule import (
     changed_together,
     current_waves,
     refuse_incomplete_clusters,
     schedule,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import decide, names
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of
+from .verdict import decide, names
 
 
 def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS) -> Plan:

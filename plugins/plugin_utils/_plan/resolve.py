@@ -10,15 +10,16 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse, release
+
+from .path import Path
+from .paths import (
     DOWNGRADE_ADVICE,
     GAPS,
     KNOWN,
     PATHS,
     PRODUCTS,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse, release
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
+
+from .model import (
     NOTHING,
     REFUSED,
     ROLLBACK,
@@ -23,8 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     plan_entry,
     refuse,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Step
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
+from .path import Step
 
 
 def plan_rollback(node: Node, options: Options) -> PlannedNode:

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+from .model import (
     LATER,
     NOTHING,
     REFUSED,
@@ -16,8 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Plan,
     PlannedNode,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+from .verdict import names
 
 
 def plan_differences(saved: Plan, current: Plan) -> list[str]:

@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from .model import (
     FORWARD,
     LATER,
     REFUSED,
@@ -26,9 +26,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     PlannedNode,
     refuse,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import cut_waves
+from .path import Path
+from .verdict import names
+from .waves import cut_waves
 
 
 def changed_together(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> set[str]:

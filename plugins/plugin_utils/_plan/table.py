@@ -9,7 +9,9 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import snapshot_space
+
+from .model import (
     FORWARD,
     REFUSED,
     SEVERITIES,
@@ -18,8 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
     Plan,
     PlannedNode,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.verdict import names, target_versions
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import snapshot_space
+from .verdict import names, target_versions
 
 WIDTH = 110
 BACK = "roll back"

@@ -11,7 +11,8 @@ from collections.abc import Iterable, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
+
+from .model import (
     FORWARD,
     GO,
     LATER,

@@ -10,9 +10,10 @@ from collections.abc import Callable, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport
+
+from . import formatting as fmt
+from . import status
+from .records import NodeReport
 
 AGAIN = "Run the same playbook again: it inspects every node and resumes where this run stopped."
 

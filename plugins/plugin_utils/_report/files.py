@@ -15,10 +15,11 @@ from pathlib import Path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.junit import junit
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
+
+from .html import page
+from .junit import junit
+from .markdown import markdown
+from .records import Report
 
 JSON, HTML, MARKDOWN, JUNIT = "report.json", "report.html", "report.md", "junit.xml"
 

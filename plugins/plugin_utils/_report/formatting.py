@@ -19,7 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
+
+from .normalize import HOOKS
 
 # The number of names to list in a sentence.
 FEW = 3

@@ -17,10 +17,11 @@ from markupsafe import Markup
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import PHASES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
+
+from . import formatting as fmt
+from .normalize import PHASES
+from .records import NodeReport, Report
+from .status import (
     BAD,
     GOOD,
     is_fully_verified,
@@ -30,7 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status imp
     stops,
     was_changed,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.timeline import (
+from .timeline import (
     NARROW,
     WIDE,
     outages,

@@ -13,9 +13,10 @@ import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import GOOD, WAITING
+
+from . import formatting as fmt
+from .records import NodeReport, Report
+from .status import GOOD, WAITING
 
 _SKIPPED = (*WAITING, "held")
 

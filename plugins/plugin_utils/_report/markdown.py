@@ -10,9 +10,10 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import GOOD
+
+from . import formatting as fmt
+from .records import NodeReport, Report
+from .status import GOOD
 
 # Markup characters. Backslash escapes also work in tables.
 _MARKUP = re.compile(r"([\\`*_\[\]|~#])")

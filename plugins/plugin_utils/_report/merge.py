@@ -11,9 +11,10 @@ from itertools import zip_longest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import is_dry
+
+from .model import build
+from .records import Report
+from .status import is_dry
 
 
 def merge(reports: Sequence[Report]) -> Report:

@@ -14,19 +14,20 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import normalize
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.advice import advice
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin, without_secrets
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
+
+from . import normalize
+from .advice import advice
+from .records import NodeReport, Report
+from .sanitize import to_builtin, without_secrets
+from .status import (
     STATUSES,
     derive_status,
     is_dry,
     last_phase,
     phase_status,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import is_ok, verdict
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
+from .verdict import is_ok, verdict
 
 SCHEMA = 1
 

@@ -15,7 +15,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import without_secrets
+
+from .sanitize import without_secrets
 
 Reader = Callable[[Any], Any]
 

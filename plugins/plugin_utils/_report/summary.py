@@ -10,11 +10,12 @@ from collections.abc import Container, Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.advice import disk_warning
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.status import BAD, GOOD, stops
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.verdict import PARTIAL_PREFIX
+
+from . import formatting as fmt
+from .advice import disk_warning
+from .records import NodeReport, Report
+from .status import BAD, GOOD, stops
+from .verdict import PARTIAL_PREFIX
 
 _HEAD = ("node", "from", "to", "status", "downtime", "data", "service")
 

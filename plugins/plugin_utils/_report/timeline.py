@@ -17,9 +17,10 @@ from markupsafe import Markup
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS, PHASES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport, Report
+
+from . import formatting as fmt
+from .normalize import HOOKS, PHASES
+from .records import NodeReport, Report
 
 # Tick intervals in seconds.
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)

@@ -13,10 +13,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import spl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED, depth
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting as fmt
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import status
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import NodeReport
+
+from . import formatting as fmt
+from . import status
+from .normalize import HOOKS
+from .records import NodeReport
 
 Nodes = Sequence[NodeReport]
 

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Version, parse
+
+from .node import Status
 
 
 def select_hops(nodes: Sequence[Status], hops: Sequence[str]) -> dict[str, list[str]]:

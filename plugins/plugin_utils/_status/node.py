@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.errors import reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_enterprise.instances import entry_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.instances import entry_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary, Recovery
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 

@@ -11,7 +11,8 @@ from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import columns, size
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import Status
+
+from .node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
 _NOTE_WIDTH = 120

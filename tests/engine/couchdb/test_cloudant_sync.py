@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import co
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect, connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import compared
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared
 from dbfleet_lab.couch import Couch
 from dbfleet_lab.couch_binaries import NEW
 from dbfleet_lab.couch_load import Load

@@ -16,7 +16,10 @@ from couch_migration import Migration
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _verdict
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import replication, validation
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration import deprecated, results
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
+    deprecated,
+    results,
+)
 from dbfleet_lab.couch_binaries import NEW
 from dbfleet_lab.shell import wait_until
 

@@ -17,8 +17,10 @@ import random
 import pytest
 from couch_migration import Migration
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration import state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.migration.differences import Assessment
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster.differences import (
+    Assessment,
+)
 
 
 def attachment(rng):

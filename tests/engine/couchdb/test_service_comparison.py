@@ -17,8 +17,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import l
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import CouchdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.health import of_cluster
 from dbfleet_lab import loopback
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.couch_binaries import NEW, OLD, fetch

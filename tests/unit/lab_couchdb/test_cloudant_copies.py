@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import co
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.copies import compared
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared
 
 pytest.importorskip("requests")
 

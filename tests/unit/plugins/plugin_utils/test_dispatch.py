@@ -20,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.filter import (
     influxdb,
     influxdb_legacy,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._dispatch import PACKAGE, dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import PACKAGE, dispatcher
 
 FILTERS = {
     "cloudant_db": cloudant_db,

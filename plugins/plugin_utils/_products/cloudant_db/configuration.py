@@ -1,0 +1,104 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read and check a node's ini files."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import PACKAGED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+from .detection import PORT, DbNode
+
+NODE_LOCAL_PORT = 5986
+
+
+def setting(files: Sequence[Facts], section: str, key: str) -> str | None:
+    """Return the effective value of a setting. Later files override earlier ones."""
+    return effective_settings(files).get((section, key))
+
+
+def effective_settings(files: Sequence[Facts]) -> dict[tuple[str, str], str]:
+    return config.chain((one["content"] for one in files), any(one.get("first_wins") for one in files))
+
+
+def of_configuration(node: DbNode, files: Sequence[Facts], holds: Facts, etc: str) -> list[Finding]:
+    """Return findings for the ini files and for a result of cloudant_copies_info (holds)."""
+    found = []
+    uuid = setting(files, "couchdb", "uuid")  # default.ini has an empty one
+    reported = (node["server"] or {}).get("uuid")  # the clustered port reports none before 2.3
+    if uuid and reported and uuid != reported:
+        found.append(
+            finding(
+                "configuration-elsewhere",
+                "error",
+                f"The server does not read the configuration in {etc}: it reports a different uuid",
+                "set cloudant_db_etc_dir to the directory of its ini files, or restart it if they were changed since its start",
+            )
+        )
+    if not files or not files[-1]["writable"]:
+        last = files[-1]["path"] if files else f"{etc}/local.ini"
+        found.append(
+            finding(
+                "configuration-locked",
+                "error",
+                f"{last} is not writable, so the node cannot be restarted in maintenance mode",
+                "check for a read-only file system or an immutable file (lsattr)",
+            )
+        )
+    if "copies" not in holds:
+        found.append(
+            finding(
+                "copies-unread",
+                "error",
+                str(holds.get("msg") or "Cannot read the shards").partition(". What to do: ")[0],
+                "check that the node responds locally on its configured address and port",
+            )
+        )
+    return found
+
+
+def of_defaults(result: Facts, etc: str) -> list[Finding]:
+    """Return a finding for edited default files, given the output of dpkg --verify or rpm --verify."""
+    own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED)
+    changed = [line.split()[-1] for line in str(result.get("stdout") or "").splitlines() if line[2:3] == "5"]
+    lost = [path for path in changed if path.startswith(own)]
+    if not lost:
+        return []
+    return [
+        finding(
+            "default-changed",
+            "warning",
+            f"{some(lost)} is not as packaged, and the upgrade replaces it",
+            "move your settings to local.ini or local.d; the backup keeps the old file",
+        )
+    ]
+
+
+def listens_at(files: Sequence[Facts]) -> dict[str, Any]:
+    """Return the address of the server as seen from its own host."""
+    return {
+        "host": _local_address(files, "chttpd"),
+        "port": int(setting(files, "chttpd", "port") or PORT),
+        "ssl": False,
+        "node_local_host": _local_address(files, "httpd"),
+        "node_local_port": int(setting(files, "httpd", "port") or NODE_LOCAL_PORT),
+    }
+
+
+def _local_address(files: Sequence[Facts], section: str) -> str:
+    bound = setting(files, section, "bind_address") or "any"
+    return "127.0.0.1" if bound in ("0.0.0.0", "::", "any") else bound
+
+
+def ready(here: Facts, version: str, timeout: int) -> dict[str, Any]:
+    """Return node_swap's readiness probe. With require_valid_user, only the Server header shows the version."""
+    url = f"{'https' if here.get('ssl') else 'http'}://{connection.address(here['host'])}:{here['port']}/"
+    return {"url": url, "field": "version", "header": "Server", "version": version, "timeout": timeout}

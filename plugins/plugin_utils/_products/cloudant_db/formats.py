@@ -1,0 +1,96 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""On-disk formats that decide whether a rollback is possible."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.marked import FORMATS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
+
+from ..cloudant.copies import formats
+from .configuration import setting
+from .health import of_cluster
+
+NEW_DISK_FORMATS = ((2, 3), (3, 0))
+"""The versions that raise disk_format_version, to 7 and 8."""
+
+
+def of_new_formats(former: str, target: str) -> list[Finding]:
+    """Return findings for the disk formats that the target converts."""
+    if not any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS):
+        return []
+    message = f"CouchDB {target} converts the data to a format that {former} cannot read. Once it has started, rollback is refused"
+    remedy = "back up the data directory first, or use cloudant_to_new_cluster"
+    return [finding("format-one-way", "warning", message, remedy)]
+
+
+def is_unreadable(former: str, target: str) -> bool:
+    """Return whether the target can write files that the old version silently shows as empty, or as before the upgrade."""
+    known, wanted = parse(former), parse(target)
+    return known is not None and wanted is not None and known.release < READS_BOTH <= wanted.release
+
+
+def of_written_formats(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
+    """Return a finding if the ini files let the running version write formats that the old one cannot read."""
+    on = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
+    if not on or not is_unreadable(former, running):
+        return []
+    return [
+        finding(
+            "data-format",
+            "error",
+            f"Without {' and '.join(on)}, CouchDB {running} may have written what {former} cannot read",
+            "replicate the data into a new cluster of the old version",
+        )
+    ]
+
+
+def record(cluster: Facts) -> dict[str, Any]:
+    """Return the content of cluster.json: the members, and each database's _security and disk format."""
+    return {
+        "names": list(cluster["names"]),
+        "security": {one["name"]: one["security"] for one in cluster.get("databases") or ()},
+        "formats": {one["name"]: one["disk_format"] for one in cluster.get("databases") or ()},
+    }
+
+
+def of_format(noted: Facts, there: Facts) -> list[Finding]:
+    """Return a finding if a database has a newer disk format than before the upgrade.
+
+    noted is cluster.json; there is a result of cloudant_copies_info or cloudant_cluster_info.
+    A database created since is compared with the newest format recorded.
+    """
+    before = noted.get("formats") or {}
+    known = [value for value in before.values() if value]
+    if "databases" not in there and "copies" not in there:
+        return of_cluster(there)
+    if not known:
+        return [
+            finding(
+                "data-format",
+                "error",
+                "The disk formats were not recorded before the upgrade",
+                "replicate the data into a new cluster of the old version",
+            )
+        ]
+    now = formats(there) if "copies" in there else record(there)["formats"]
+    newer = sorted(name for name, value in now.items() if (value or 0) > (before.get(name) or max(known)))
+    if not newer:
+        return []
+    former = before.get(newer[0]) or max(known)
+    return [
+        finding(
+            "data-format",
+            "error",
+            f"{some(newer)} has files of format {now[newer[0]]}, which the old version did not write ({former})",
+            "replicate the data into a new cluster of the old version",
+        )
+    ]

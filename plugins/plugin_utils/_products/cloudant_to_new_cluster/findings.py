@@ -1,0 +1,295 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Preflight findings of a migration. old and new are results of couchdb_info; batch comes from batch.scene."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS, is_replicator
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+
+from ..cloudant_db.health import of_cluster
+from .batch import OCCUPIED
+
+EDITABLE = "couchdb/users_db_security_editable"
+NOT_LISTED = (EDITABLE, ENGINE, UPGRADE_HASH, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
+"""Settings that have their own finding, or that applications do not notice."""
+ASPECTS = {
+    "seq": "documents",
+    "head": "documents",
+    "purges": "purged documents",
+    "created": "recreated",
+    "security": "_security",
+    "local": "_local documents",
+}
+
+
+def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) -> list[Finding]:
+    """Return the findings about both clusters. members are their results of cloudant_cluster_info."""
+    sides = {"old": old, "new": new}
+    unreachable = [_unreachable(name, info, batch["moved"]) for name, info in sides.items() if "version" not in info]
+    exempted = _named(
+        "validation-exempted",
+        "warning",
+        new.get("exempted", ()),
+        "An interrupted run left an exemption from validation functions in the new cluster",
+        "the next run that passes preflight removes it, and so does couchdb_replication with state=absent",
+    )
+    if unreachable or batch["moved"]:
+        return unreachable + exempted
+    # A member that is down can be the only one with the latest writes.
+    unhealthy: list[Finding] = [
+        {**one, "message": f"In the {name} cluster: {one['message']}"}
+        for (name, info), cluster in zip(sides.items(), members, strict=True)
+        if info["clustered"]
+        for one in of_cluster(cluster)
+    ]
+    return [
+        *unhealthy,
+        *exempted,
+        *_identity(batch, old, new, members),
+        *_selection(batch, old, new),
+        *_history(batch),
+        *_compatibility(batch, old, new),
+        *access_findings(batch, old, new),
+        *_settings(old, new),
+    ]
+
+
+def _named(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
+    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy)] if names else []
+
+
+def _unreachable(name: str, info: Facts, moved: bool) -> Finding:
+    group = "cloudant_db" if name == "old" else "cloudant_new"
+    return finding(
+        "old-cluster-unreachable" if name == "old" else "new-cluster-unreachable",
+        "warning" if moved else "error",
+        f"The {name} cluster cannot be queried: {str(info.get('msg') or 'it has no hosts').partition('. What to do: ')[0]}",
+        f"check the group {group}, and {group}_host, {group}_port, {group}_admin_user and {group}_admin_password",
+    )
+
+
+def _identity(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) -> Iterator[Finding]:
+    if old["instance"] or new["instance"]:
+        same = old["instance"] == new["instance"]
+    else:
+        same = all(old[key] == new[key] for key in ("uuid", "version")) and members[0].get("names") == members[1].get(
+            "names"
+        )
+        same = same and old["uuid"] is not None and set(old["databases"]) == set(new["databases"])
+    if same or batch["urls"][0] == batch["urls"][1]:
+        yield finding(
+            "cluster-same",
+            "error",
+            f"{' and '.join(batch['urls'])} are the same cluster",
+            "list the new nodes in the group cloudant_new",
+        )
+
+
+def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
+    if (
+        not batch["databases"]
+        and not batch["deleted"]
+        and not (batch["finish"] and set(batch["patterns"]) & set(batch["state"]["patterns"]))
+    ):
+        remedy = "check cloudant_to_new_cluster_databases, and that the user is a server administrator"
+        yield finding(
+            "databases-none", "error", f"No database of the old cluster matches {name_list(batch['patterns'])}", remedy
+        )
+    if REPLICATOR not in new["databases"]:
+        remedy = 'finish its setup: POST /_cluster_setup with {"action": "finish_cluster"}'
+        yield finding("replicator-none", "error", "The new cluster has no _replicator database", remedy)
+    yield from _named(
+        "databases-left",
+        "info",
+        batch["internal"],
+        "Skipped as internal databases of Cloudant Local",
+        "if they are yours, list their exact names in cloudant_to_new_cluster_databases",
+    )
+    yield from _named(
+        OCCUPIED,
+        "blocker",
+        batch["occupied"],
+        "The new cluster already has its own documents in",
+        f"delete these databases there, or add {OCCUPIED} to fleet_accept to merge them",
+    )
+    yield from _named(
+        "replications-own",
+        "info",
+        [name for name in old["replications"] if not name.startswith("dbfleet ")],
+        "These replications stay in the old cluster",
+        "after the switch, move their documents to the new cluster",
+    )
+    yield from _named(
+        "replications-twice",
+        "warning",
+        [name for name in old["replications"] if name in new["replications"] and not name.startswith("dbfleet ")],
+        "Both clusters have these replications, and run them",
+        "delete them in one cluster; an earlier version of this collection copied databases named */_replicator",
+    )
+    yield from _named(
+        "replicators-left",
+        "warning",
+        sorted(name for name in old["databases"] if is_replicator(name) and name != REPLICATOR),
+        "These replicator databases are not copied, because both clusters would run their jobs",
+        "after the switch, create them in the new cluster with their _security, and move their documents",
+    )
+
+
+def _history(batch: Facts) -> Iterator[Finding]:
+    modified = [
+        f"{name} ({', '.join(sorted({ASPECTS.get(key, key) for key in keys}))})"
+        for name, keys in batch["modified"].items()
+    ]
+    yield from _named(
+        "source-changed",
+        "warning",
+        modified,
+        "Changed in the old cluster since the last verification",
+        "they are copied and compared again; if the applications have switched, find what still writes there",
+    )
+    yield from _named(
+        "target-changed",
+        "blocker",
+        batch["lost"],
+        "Deleted, recreated or purged in the new cluster after the migration finished",
+        "leave them out of cloudant_to_new_cluster_databases, or add target-changed to fleet_accept to copy them again",
+    )
+    yield from _named(
+        "database-deleted",
+        "warning",
+        batch["deleted"],
+        "Deleted in the old cluster after the copy began",
+        "delete them in the new cluster too; the migration never deletes a database",
+    )
+
+
+def _compatibility(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
+    marks = {name: old["details"][name]["mark"] for name in batch["pending"]}
+    existing = {name: one["mark"]["properties"]["partitioned"] for name, one in new["details"].items()}
+    wanted = {name: mark["properties"]["partitioned"] for name, mark in marks.items()}
+    yield from _named(
+        "partitioning-differs",
+        "error",
+        [name for name, value in wanted.items() if value != existing.get(name, value and _version(new) >= (3, 0))],
+        "Partitioned in only one of the clusters",
+        "delete these databases in the new cluster, which must run CouchDB 3; they cannot be converted",
+    )
+    if any(mark["local"] is None for mark in marks.values()):
+        yield finding(
+            "local-documents-unlisted",
+            "warning",
+            "The old cluster cannot list _local documents, so they are not migrated",
+            "copy those that applications need by their ids",
+        )
+    if USERS in marks and (new["settings"] or {}).get(EDITABLE) == "false":
+        default = hashed({"admins": {"roles": ["_admin"]}, "members": {"roles": ["_admin"]}})
+        if marks[USERS]["security"] != (new["details"][USERS]["mark"]["security"] if USERS in existing else default):
+            yield finding(
+                "users-security",
+                "blocker",
+                "_users/_security differs and the new cluster does not allow changing it."
+                " Users can lose access to their own documents, and roles the right to manage users",
+                "set [couchdb] users_db_security_editable = true on the new nodes, or add users-security to fleet_accept",
+            )
+    if old["hash_formats"] and batch["pending"] and (new["settings"] or {}).get(UPGRADE_HASH) == "true":
+        yield finding(
+            "password-upgrade",
+            "warning",
+            "With [chttpd_auth] upgrade_hash_on_auth, a login to the new cluster can rewrite the user's document."
+            " A later change to that user in the old cluster then becomes a conflict",
+            "set upgrade_hash_on_auth = false on the new nodes until the migration has finished",
+        )
+
+
+def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
+    """Return the blockers about data that arrives intact, but grants different access in the new cluster."""
+    entries = batch["state"]["databases"]
+    active = {*batch["pending"], *(name for name in batch["databases"] if not entries[name].get("finished"))}
+    authentication = (old["settings"] or {}).get("chttpd_auth/authentication_db", USERS)
+    locked_out = [
+        f"{plural(one['users'], 'user')} such as {name_list(one['first'])} ({reason})"
+        for one in old["hash_formats"]
+        if authentication in active and (reason := rejection(one, _version(new), new["settings"] or {}))
+    ]
+    ignored = [name for name in sorted(active) if old["details"].get(name, {}).get("cloudant_security")]
+    return [
+        *(_wider_access(old.get("service", {}), new.get("service", {})) if active else []),
+        *_named(
+            "password-hashes",
+            "blocker",
+            locked_out,
+            "The new cluster cannot check the passwords of",
+            "change the new cluster's version or limits, or add password-hashes to fleet_accept and reset these passwords there",
+        ),
+        *_named(
+            "security-cloudant",
+            "blocker",
+            ignored if (old["product"], new["product"]) == ("cloudant", "couchdb") else [],
+            "CouchDB ignores Cloudant's permissions in _security, and treats a database without members as public",
+            "add members and admins to these security objects, then add security-cloudant to fleet_accept",
+        ),
+    ]
+
+
+def _wider_access(old: Facts, new: Facts) -> list[Finding]:
+    """The inventory names one administrator of the new cluster. Narrower access follows from settings, which have their finding."""
+    found = rule.differences(dict(old), dict(new))
+    wider = [one for one in found if rule.finding_id(one).startswith("access-") and one.name != new["user"]]
+    return [finding(one["id"], "blocker", one["message"], one["remedy"]) for one in rule.blockers(wider)]
+
+
+def _settings(old: Facts, new: Facts) -> Iterator[Finding]:
+    if new["max_document_size"] < old["max_document_size"]:
+        yield finding(
+            "document-size",
+            "warning",
+            f"The document limit is {new['max_document_size']:,} bytes in the new cluster and {old['max_document_size']:,} in the old one",
+            "raise [couchdb] max_document_size in the new cluster if documents can be larger",
+        )
+    before, after = old["settings"], new["settings"]
+    if not before or not after:
+        yield finding(
+            "settings-unchecked",
+            "warning",
+            f"The {'new' if before else 'old'} cluster does not expose its configuration",
+            "compare CORS, authentication handlers, size limits and query servers by hand",
+        )
+        return
+    if before[ENGINE] != after[ENGINE]:
+        yield finding(
+            "query-engine-differs",
+            "warning",
+            f"The JavaScript engine changes from {before[ENGINE]} to {after[ENGINE]}",
+            "test show, list and rewrite functions; the comparison runs the others",
+        )
+    # Additional administrators have their own finding.
+    names = {*before, *(name for name in after if not name.startswith("admins/"))}.difference(NOT_LISTED)
+    differing = [
+        f"[{name.replace('/', '] ', 1)}: {before.get(name) or 'unset'} -> {after.get(name) or 'unset'}"
+        for name in sorted(names)
+        if before.get(name) != after.get(name)
+    ]
+    if differing:
+        yield finding(
+            "settings-differ",
+            "warning",
+            f"Settings that applications notice differ (old -> new): {'; '.join(differing)}",
+            "set those that applications depend on in the new cluster; settings are not migrated",
+        )
+
+
+def _version(info: Facts) -> tuple[int, ...]:
+    return api_version({"version": info["api_version"]})

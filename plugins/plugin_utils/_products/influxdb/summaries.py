@@ -1,0 +1,68 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Summarizes an InfluxDB node for the plan and the report."""
+
+from __future__ import annotations
+
+import difflib
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    package_facts,
+    revision_facts,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Verification
+
+from .checks import backup_bytes
+from .records import InfluxNode
+
+
+def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
+    """Return the planner's input for a node. package is the result of fleet_package."""
+    return {
+        "product": "influxdb",
+        "version": node["version"],
+        "verified": bool(node["server"]) and not node["state"]["unproved"],
+        "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
+        "package_manager": node["package"].get("manager") or "",
+        "binary": node["package"].get("binary", ""),
+        "package": package_facts(package),
+        **revision_facts(node, package),
+        "cluster": cluster,
+        "rank": rank,
+        "stages_rollback": bool(node["settings"]),
+        "state_dir_free": node["disk"]["state_dir"]["free"],
+        "disk_needed": disk_needed(node, package),
+    }
+
+
+def disk_needed(node: InfluxNode, package: Facts) -> int:
+    """Return the peak size of the state directory: the backup, and both packages with their unpacked files."""
+    if node["resume"]:
+        return 0
+    packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
+    return packages + (backup_bytes(node["backup_kind"], node["shards"]) if node.get("shards") else 0)
+
+
+def compared(before: Facts, result: Facts) -> Verification:
+    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
+    return query_record(before, result)
+
+
+def config_summary(merged: Facts) -> dict[str, Any]:
+    """Return the report's configuration section, or {} without a merge."""
+    if "diff" not in merged:
+        return {}
+    diff = merged["diff"]
+    lines = difflib.unified_diff(
+        diff["before"].splitlines(),
+        diff["after"].splitlines(),
+        diff["before_header"],
+        diff["after_header"],
+        lineterm="",
+    )
+    changes = {key: merged[key] for key in ("carried", "renamed", "dropped")}
+    return {**changes, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}

@@ -1,0 +1,178 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which nodes can run a trial, and what its result means for a rehearsal, an upgrade or a rollback."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.resources import size
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids, gaps, objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
+
+from .node import has_raft
+from .records import InfluxNode
+from .verification import first_few
+
+FIGURES = (
+    "startup_seconds",
+    "peak_memory_bytes",
+    "production_memory_bytes",
+    "memory_limit_bytes",
+    "disk_bytes",
+    "snapshot_mode",
+)
+GOOD = ("passed", "partial", "ready")
+LOST = {"status": "failed", "reason": "The node became unreachable."}
+POLICIES = ("auto", "always", "never")
+SHORTAGES = ("memory", "disk")
+SAVE = (
+    "do not restart the server. Run influxd backup -portable, which also writes the points in its memory to disk, and run again."
+    " If the loss remains, copy that data out by query, and repair the index or files of these shards."
+    " To continue without it, add trial-loss to fleet_accept"
+)
+
+
+def trial_refusal(node: InfluxNode, target: str, package: Facts, policy: str | None = None) -> str:
+    """Return why a node cannot be rehearsed, or "". With the value of influxdb_trial: why a change to target gets no trial."""
+    if policy is not None:
+        return _unsupported(node, target) if policy in ("auto", "always") else f"influxdb_trial is {policy}."
+    return _unsupported(node, target) or _not_later(node["version"], target) or _unavailable(node, package)
+
+
+def _unsupported(node: InfluxNode, target: str) -> str:
+    version = node["version"]
+    if "-c" in version or "-c" in target or len(node["peers"]) > 1:
+        return "Cluster nodes cannot be rehearsed: the trial server would join the production cluster."
+    if not parse(version):
+        return "No standalone InfluxDB was found. Cluster nodes and other products cannot be rehearsed."
+    if raft := next((one for one in (version, target) if parse(one) and has_raft(one)), ""):
+        return f"InfluxDB {raft} keeps its metadata in a Raft store. A trial needs 0.12 or later."
+    if node.get("shards", {}).get("b1"):
+        return f"The node has b1 or bz1 shards, which {target} cannot read until they are converted to TSM."
+    return ""
+
+
+def _not_later(version: str, target: str) -> str:
+    if parse(target) and release(version) <= release(target) < (2,):
+        return ""
+    return f"The node runs {version}. The target must be that version or a later 1.x, not {target}."
+
+
+def _unavailable(node: InfluxNode, package: Facts) -> str:
+    if node["resume"]:
+        return "An upgrade of this node is unfinished. Finish it, or run dbfleet.upgrade.recover."
+    if node["config_error"] or node.get("folders_error"):
+        return str(node["config_error"] or node["folders_error"])
+    if not node["server"]:
+        return f"A rehearsal needs a running server: {node['api']['message']}"
+    return "" if "conffiles" in package else f"The package cannot be read: {package.get('msg')}"
+
+
+def trial_outcome(result: Facts, target: str, accept: Any, policy: str | None = None) -> dict[str, Any]:
+    """Judge a result of influxdb_trial. In check mode it has no comparison, and the node is merely ready.
+
+    With the value of influxdb_trial, the outcome is that of a change: status, findings, lost_shards, and detail for the stage line.
+    """
+    problem = _problem(result, target)
+    if policy is not None:
+        return _of_change(result, problem, target, policy)
+    outcome = {name: result.get(name) for name in (*FIGURES, "comparison")}
+    if problem or "comparison" not in result:
+        return {**outcome, "status": "failed" if problem else "ready", "reason": problem}
+    losses = result.get("served", {}).get("differences")
+    is_accepted = losses == result["comparison"].get("differences") and "trial-loss" in accepted_ids(accept)
+    reason = objection({**result["comparison"], "differences_accepted": is_accepted}, accept)
+    status = "failed" if reason else "partial" if gaps(result["comparison"]) or losses else "passed"
+    return {**outcome, "status": status, "reason": f"{reason} What to do: {SAVE}." if reason and losses else reason}
+
+
+def _problem(result: Facts, target: str) -> str:
+    """Return why there is no usable comparison, or no plan in check mode."""
+    if "comparison" not in result:
+        return "" if "memory_limit_bytes" in result else mask(result.get("msg") or "The trial returned no result.")
+    if result["problem"] or same(result["version"], target):
+        return mask(result["problem"])
+    return f"The trial server reports version {result['version']}, not {target}."
+
+
+def _of_change(result: Facts, problem: str, target: str, policy: str) -> dict[str, Any]:
+    if problem:
+        found = _without_trial(split_remedy(problem)[0], result.get("reason"), target, policy)
+        return {"status": "failed", "findings": [found], "lost_shards": [], "detail": f"no trial ({found['id']})"}
+    if "comparison" not in result:
+        return {"status": "ready", "findings": []}
+    served = result["served"]
+    message = f"A restart with {target} would lose what the running server serves: {first_few(served['differences'])}"
+    findings = [finding("trial-loss", "blocker", message, SAVE)] if served["differences"] else []
+    detail = f"trial of {target} in {result['seconds']:.1f} s: {served['sentence']}"
+    if served["skipped"]:
+        detail += f"; not compared: {name_list(served['skipped'], 3)}"
+    return {"status": "passed", "findings": findings, "lost_shards": served["lost_shards"], "detail": detail}
+
+
+def _without_trial(problem: str, reason: str | None, target: str, policy: str) -> Finding:
+    if policy not in POLICIES:
+        return finding("trial-skipped", "error", problem, f"set it to one of {', '.join(POLICIES)}")
+    if reason not in (*SHORTAGES, "unsupported"):
+        remedy = "fix the cause, which the real restart would probably meet too; or add trial-failed to fleet_accept"
+        return finding(
+            "trial-failed", "blocker", f"The trial of {target} on a clone of the data failed: {problem}", remedy
+        )
+    message = f"The trial of {target} on a clone of the data is left out: {problem}"
+    if policy == "always":
+        return finding("trial-skipped", "error", message, "fix the cause, or set influxdb_trial to auto")
+    severity: Severity = "warning" if reason in SHORTAGES else "info"
+    remedy = "free memory or disk space, or set influxdb_trial to always" if reason in SHORTAGES else "nothing"
+    return finding(
+        "trial-skipped", severity, message, f"{remedy}; without a trial, some losses show only after the restart"
+    )
+
+
+def trial_report(hosts: Sequence[str], hostvars: Facts, run_id: str) -> dict[str, Any]:
+    """Return the content of rehearsal.json."""
+    nodes = [
+        {
+            "name": host,
+            "from": hostvars[host]["fleet_node"].get("version") or None,
+            "to": target_version(hostvars[host]),
+            **dict.fromkeys((*FIGURES, "comparison")),
+            **(hostvars[host]["fleet_outcome"] or LOST),
+        }
+        for host in hosts
+    ]
+    failed = [node["name"] for node in nodes if node["status"] not in GOOD]
+    return {"format": 1, "run_id": run_id, "failed": failed, "nodes": nodes}
+
+
+def trial_lines(report: Facts) -> list[str]:
+    """Return one line for each node of a report."""
+    return [
+        f"{node['name']} ({node['from'] or 'unknown'} -> {node['to']}) {node['status']}: {'; '.join(_details(node))}"
+        for node in report["nodes"]
+    ]
+
+
+def _details(node: Facts) -> list[str]:
+    if node["status"] == "ready":
+        disk = f"needs {size(node['disk_bytes'])} of disk space ({node['snapshot_mode']} snapshot)"
+        return ["not started in check mode", disk, f"memory limit {size(node['memory_limit_bytes'])}"]
+    details = [node["reason"].rstrip(".") or node["comparison"]["sentence"]]
+    if node["status"] == "partial" and gaps(node["comparison"]):
+        details.append(f"not compared: {name_list(gaps(node['comparison']), 3)}")
+    if node["startup_seconds"] is not None:
+        details.append(f"start-up {node['startup_seconds']:.1f} s")
+    if node["peak_memory_bytes"]:
+        production = (
+            f" (production: {size(node['production_memory_bytes'])})" if node["production_memory_bytes"] else ""
+        )
+        details.append(f"peak memory {size(node['peak_memory_bytes'])}{production}")
+    return details

@@ -1,0 +1,309 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Preflight checks and health gates for InfluxDB Enterprise and InfluxDB Cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
+
+from ..influxdb.records import EnterpriseNode
+from .node import (
+    DATA,
+    kept,
+    member_in,
+    needs_joint_rollback,
+    product,
+    rewrites_metadata,
+)
+
+SHARD_PROBLEMS = ("shard-copy-lost", "shard-copies-missing", "shard-copy-single", "shard-unowned")
+"""The problems of influxdb_cluster_info that concern shards rather than members."""
+
+SEVERITIES: Mapping[str, Severity] = {
+    "shard-copy-lost": "blocker",
+    "shard-copies-missing": "blocker",
+    "shard-copy-single": "blocker",
+    "shard-unowned": "warning",
+}
+"""Every other problem is an error: a second node going down could stop the cluster."""
+
+CHECKS_KEYS = (1, 12)
+"""From this version on, a node inspects the mode of its private key (InfluxDB 1.12.3, pkg/tlsconfig/certconfig.go)."""
+
+NEEDS_SECRET = (1, 6, 4)
+"""From this version of InfluxDB Enterprise on, a meta node with authentication does not start without a shared secret."""
+
+
+def preflight(
+    node: EnterpriseNode,
+    target: str,
+    cluster: Facts,
+    handoff: Facts,
+    hosts: Sequence[EnterpriseNode],
+    package: Facts,
+    direction: str = "upgrade",
+) -> list[Finding]:
+    """Return a node's findings, except those of the package manager.
+
+    cluster and handoff are the results of influxdb_cluster_info and influxdb_hinted_handoff_info, failed or not. hosts are the cluster's
+    nodes and peers, including this one. package is the new package, or {}. Only an upgrade has a target and a package.
+    """
+    resume, is_upgrade = node["resume"], direction == "upgrade"
+    if is_upgrade and resume and not same(resume["target"], target):
+        return [
+            finding(
+                "swap-unfinished",
+                "error",
+                f"An upgrade of this node from {resume['source']} to {resume['target']} is unfinished",
+                f"finish it (fleet_target_version={resume['target']}), or undo it with the playbook dbfleet.upgrade.recover",
+            )
+        ]
+    interrupted = [one for one in hosts if one["resume"]]
+    found = [] if resume else _check_service(node["service"])
+    if is_upgrade and not resume:
+        found += [*_check_secret(node, target), *_check_package(node, package)]
+    if "problems" not in cluster:
+        advice = "undo the interrupted change with the playbook dbfleet.upgrade.recover" if interrupted else ""
+        return [*found, refused("cluster-unchecked", cluster, advice)]
+    restarts = not resume and not (is_upgrade and is_current(node, target, package))
+    return [
+        *found,
+        *_check_members(node, cluster, hosts),
+        *([*_check_restart(node, cluster, handoff), *_check_license(node, cluster)] if restarts else []),
+        *of_cluster(cluster, {name for one in interrupted for name in _names(one)}),
+        # Queues are expected while an interrupted data node is down.
+        *([] if any(one["kind"] == DATA for one in interrupted) else _check_handoff(handoff)),
+    ]
+
+
+def against_the_way_back(node: EnterpriseNode) -> list[Finding]:
+    """Return the blockers of a joint rollback."""
+    change = kept(node)["last"]
+    if not change or product(node) != "influxdb_enterprise":
+        return []
+    if rewrites_metadata(node, change["source"], change["target"]):
+        return [
+            finding(
+                "metadata-since",
+                "blocker",
+                f"{change['source']} cannot read the metadata of {change['target']}, so the rollback restores that from before the"
+                " upgrade. Newer databases, policies, users, continuous queries and shards are lost",
+                "export the newer data first, for example with influx_inspect export; then put metadata-since into fleet_accept."
+                " The newer shards are moved beside the data directories (.dbfleet-aside)",
+            )
+        ]
+    if needs_joint_rollback(node, change["source"], change["target"]):
+        return [
+            finding(
+                "clients-write",
+                "blocker",
+                f"{change['source']} cannot read the hinted handoff queues of {change['target']}",
+                "stop all clients that write, and put clients-write into fleet_accept",
+            )
+        ]
+    return []
+
+
+def _names(node: EnterpriseNode) -> set[str]:
+    """Return every address by which a cluster problem may name the node."""
+    addresses = {node["member"][name] for name in ("address", "tcp_address") if name in node["member"]}
+    return addresses | {f"{node['address']['host']}:{node['address']['port']}"}
+
+
+def _check_package(node: EnterpriseNode, package: Facts) -> list[Finding]:
+    name = node["package"]["name"]
+    if package.get("name", name) == name:
+        return []
+    message = f"The package is {package['name']}, but this {node['kind']} node has {name}"
+    return [finding("package-product", "error", message, "set fleet_package for each kind of node to its own package")]
+
+
+def _check_service(service: Facts) -> list[Finding]:
+    if service["exists"] and service["active"]:
+        return of_restart(service)
+    name = service["name"]
+    if service["exists"]:
+        message, remedy = f"The service {name} is not running", "start it and wait until it rejoins the cluster"
+        return [finding("service-not-running", "error", message, remedy)]
+    remedy = "set influxdb_enterprise_service to its name, or install the packaged service"
+    return [finding("service-unknown", "error", f"There is no service {name}", remedy)]
+
+
+def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
+    settings = node["settings"]
+    if (
+        not settings.get("auth")
+        or settings["secret"]
+        or product(node) != "influxdb_enterprise"
+        or release(target) < NEEDS_SECRET
+    ):
+        return []
+    return [
+        finding(
+            "meta-secret",
+            "error",
+            f"The meta node requires authentication but has no shared secret, without which {target} does not start",
+            "set internal-shared-secret in [meta] of each meta node, and the same as meta-internal-shared-secret on the data nodes; restart"
+            " them one by one",
+        )
+    ]
+
+
+def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
+    """Return a finding for each TLS file whose mode the target rejects. result is that of stat, in a loop or for the API's key."""
+    if release(target) < CHECKS_KEYS:
+        return []
+    found = []
+    for one in result.get("results", [result]):
+        path, mode = one.get("item") or node["settings"]["http"]["key"], (one.get("stat") or {}).get("mode", "0")
+        limit = node["settings"].get("tls_limits", {path: 0o600}).get(path, 0o777)
+        if int(mode, 8) & 0o777 & ~limit:
+            message = f"{path} has mode {mode}, and {target} does not start with one above {limit:04o}"
+            remedy = (
+                f"chmod {limit:04o} {path} and give it to the service's user, or set https-insecure-certificate = true"
+            )
+            found.append(finding("key-readable", "error", message, remedy))
+    return found
+
+
+def of_backup(result: Facts) -> list[Finding]:
+    """Return a finding if the cluster cannot be backed up, from the result of influxdb_cluster_backup in check mode."""
+    return [] if "path" in result else [refused("backup-refused", result)]
+
+
+def refused(id_: str, result: Facts, advice: str = "") -> Finding:
+    """Return a failed module's message as an error finding."""
+    message, remedy = split_remedy(result.get("msg") or "no reason was given")
+    return finding(id_, "error", message, advice or remedy or "fix that and run again")
+
+
+def _check_members(node: EnterpriseNode, cluster: Facts, hosts: Sequence[EnterpriseNode]) -> list[Finding]:
+    """Return a finding if the inventory and the cluster have different members."""
+    if not node["member"]:
+        others = some(one["address"] for one in cluster["members"] if one["kind"] == node["kind"])
+        return [
+            finding(
+                "member-unknown",
+                "error",
+                f"The cluster has no {node['kind']} node named {node['machine']['hostname']} (members: {others or 'none'})",
+                "use the member's name or address in the inventory, or add the node to the cluster first",
+            )
+        ]
+    known = {one["member"].get("address") for one in hosts}
+    missing = [one["address"] for one in cluster["members"] if one["address"] not in known]
+    if not missing:
+        return []
+    return [
+        finding(
+            "member-missing",
+            "error",
+            f"The inventory does not list these members in this fleet_cluster: {some(missing)}",
+            "list every member in the inventory with the same fleet_cluster; use --limit to upgrade only some",
+        )
+    ]
+
+
+def _check_restart(node: EnterpriseNode, cluster: Facts, handoff: Facts) -> list[Finding]:
+    """Return what the cluster loses while this node is down. Shards and members that are down have their own findings."""
+    if not node["member"] or _member_problems(cluster):
+        return []
+    if node["kind"] != DATA:
+        if has_majority(cluster["meta_nodes"], cluster["leader"], node["member"]["tcp_address"], leaves=False):
+            return []
+        message = "The meta nodes have no majority while this one restarts. Writes that need a new shard fail meanwhile"
+        return [finding("meta-majority", "warning", message, "run three meta nodes to avoid that")]
+    nodes = handoff.get("data_nodes", ())
+    disabled = [one["host"] for one in nodes if not one.get("enabled", True)]
+    if not disabled or not any(len(shard["owners"]) > 1 for shard in cluster.get("shards", ())):
+        return []
+    message = f"Hinted handoff is disabled on {some(disabled)}, so a node that restarts never receives the writes that it misses"
+    remedy = (
+        "set enabled = true in [hinted-handoff] and restart these nodes, or stop all writers and accept the finding"
+    )
+    return [finding("handoff-disabled", "blocker", message, remedy)]
+
+
+def _check_license(node: EnterpriseNode, cluster: Facts) -> list[Finding]:
+    """A running node has 14 days after a failed license check, but one that starts has 4 hours (the manual's "license-key")."""
+    expiry = cluster.get("license_expiry")
+    if not expiry or parse_time(expiry) > node["machine"]["time"] * 10**9:
+        return []
+    message = f"The license expired on {expiry[:10]}. A node that restarts without a valid one works for only 4 hours"
+    return [finding("license-expired", "blocker", message, "renew the license, and load it on every node")]
+
+
+def of_cluster(cluster: Facts, interrupted: set[str]) -> list[Finding]:
+    """Return the cluster's problems as findings, except the absence of interrupted members."""
+    found = []
+    for one in cluster["problems"]:
+        if one["id"] in SHARD_PROBLEMS or not set(one["members"]) <= interrupted:
+            message, remedy = split_remedy(one["message"])
+            found.append(finding(one["id"], SEVERITIES.get(one["id"], "error"), message, remedy))
+    return found
+
+
+def _check_handoff(handoff: Facts) -> list[Finding]:
+    """Return a finding unless the hinted handoff queues are empty."""
+    why = not_drained(handoff)
+    if not why:
+        return []
+    if "drained" not in handoff:
+        return [refused("handoff-unchecked", handoff)]
+    remedy = "wait for the queues to drain (they are purged once a minute) and run again; if they do not, check the data nodes' logs"
+    return [finding("handoff-waiting", "error", why, remedy)]
+
+
+def not_drained(handoff: Facts) -> str:
+    """Describe the hinted handoff queues, or return "" if they are empty."""
+    if "drained" not in handoff:
+        return str(handoff.get("msg") or "The hinted handoff queues cannot be read.")
+    if handoff["drained"]:
+        return ""
+    queuing = [one["host"] for one in handoff["data_nodes"] if any(one["queues"].values())]
+    return f"Hinted handoff queues hold {handoff['bytes']:,} bytes: {some(queuing) or 'writes are still being queued'}."
+
+
+def is_draining(handoff: Facts, cluster: Facts) -> bool:
+    """Return whether non-empty queues are worth waiting for, because all members are up."""
+    return "problems" in cluster and not _member_problems(cluster) and not handoff.get("drained", False)
+
+
+def _member_problems(cluster: Facts) -> list[str]:
+    return [str(one["message"]) for one in cluster["problems"] if one["id"] not in SHARD_PROBLEMS]
+
+
+def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
+    """Return why the node has not rejoined with this version, or "". Without a version, a leader is enough.
+
+    cluster is the result of influxdb_cluster_info, failed or not. Shard problems existed before and are ignored.
+    """
+    if "problems" not in cluster:
+        return str(cluster.get("msg") or "no meta node responds")
+    if not version:
+        return ""
+    wrong = _member_problems(cluster)
+    if wrong:
+        return " ".join(wrong)
+    own = member_in(cluster, node)
+    if not own:
+        return f"The cluster has no {node['kind']} node {node['names'][0]} any more."
+    if same(own["version"], version):
+        return ""
+    return f"The cluster reports that {own['address']} runs {number(own['version'])}. Expected: {version}."
+
+
+def is_uniform(cluster: Facts) -> bool:
+    """Return whether all data nodes run one version. Otherwise query results can be incomplete."""
+    releases = {one["version"] for one in cluster.get("members") or () if one["kind"] == "data"}
+    return len(releases) == 1 and None not in releases

@@ -1,0 +1,35 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Series files and indexes of a cluster's data nodes, which use the storage engine of InfluxDB OSS."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+from ..influxdb import indexes
+from ..influxdb.records import EnterpriseNode
+from .node import DATA, kept, product
+
+
+def _changes_engine(node: EnterpriseNode) -> bool:
+    """Return whether the node's versions are those of its engine. Every version of InfluxDB Cluster has the engine of 1.8."""
+    return node["kind"] == DATA and product(node) != "influxdb_cluster"
+
+
+def storage(node: EnterpriseNode, old: str, new: str, guard: bool = True) -> Facts:
+    """Return the storage option of node_swap, or {} if the node needs none."""
+    return indexes.storage(node, old, new, guard) if _changes_engine(node) else {}
+
+
+def index_findings(node: EnterpriseNode, shards: Facts, target: str, direction: str) -> list[Finding]:
+    """Return the findings about a data node's indexes. shards is the result of influxdb_shard_info, failed or not."""
+    if "shards" not in shards:
+        message = f"The indexes could not be inspected: {shards.get('msg')}"
+        return [finding("index-unchecked", "warning", message, "check the data directory")]
+    known: EnterpriseNode = {**node, "shards": shards}
+    if direction != "upgrade":
+        return indexes.rollback_index_findings(known, kept(node), direction)
+    return indexes.index_findings(known, target if _changes_engine(node) else node["version"])

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Evaluates the verification of a migration from InfluxDB 0.7, and its stored records."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    read_note,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    some,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
+
+from .node import (
+    SWAP_ID,
+    LegacyNode,
+    is_migration,
+)
+
+
+def valid_proofs(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
+    """Return the paths of the slurped proved.json files to which the verdict rule has no objection."""
+    return [file["source"] for file in files if not objection(read_note(file), accept)]
+
+
+def is_proved(proofs: Sequence[str]) -> bool:
+    """Return whether a record belongs to a migration, and not to an abandoned attempt."""
+    ids = [posixpath.basename(posixpath.dirname(path)) for path in proofs]
+    return any(SWAP_ID.match(id_) and is_migration(id_) for id_ in ids)
+
+
+def not_all_migrated(node: LegacyNode) -> str:
+    """Return an error message if 0.7 shards are unmigrated, otherwise ""."""
+    old = node["server"]["storage"]["old_shards"]
+    unmarked = [shard["id"] for shard in old if not shard["marked"]]
+    if not unmarked:
+        return ""
+    return (
+        f"The server has {plural(len(unmarked), 'unmigrated shard')} of 0.7 ({some(unmarked)}). What to do: migrate them with the module"
+        " influxdb_migrate_data, and compare the data with that of 0.7"
+    )
+
+
+def compared(before: Facts, result: Facts) -> Verification:
+    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
+    if "content" in before:  # A stored baseline may have a password masked in everything but its content.
+        content = unpack(dict(before))
+        before = {"level": content["level"], "totals": totals(content)}
+    return query_record(before, result)

@@ -1,0 +1,159 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decisions of the CouchDB migration that real servers cannot trigger. The others are in tests/engine/couchdb."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.filter.cloudant_to_new_cluster import FilterModule
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, effective
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
+    batch,
+    deprecated,
+    disk,
+    findings,
+    hosts,
+    results,
+    state,
+)
+
+HEALTHY, DOWN = {"problems": []}, {"failed": True, "msg": "connection refused"}
+
+
+def info(*names, version="3.3.1", local=0, **members):
+    mark = {"properties": {"partitioned": False}, "local": local}
+    api = tuple(map(int, version.split(".")))
+    return {
+        "product": "couchdb", "version": version, "api_version": version, "uuid": "u", "instance": repr(names), "clustered": api >= (2,),
+        "databases": {"_replicator": 0, **{name: len(name) for name in names}},
+        "details": {name: {"mark": mark, "bytes": 30 << 20, "empty": False, "cloudant_security": name == "keys"} for name in names},
+        "replications": [], "max_document_size": 1, "settings": {**effective({}, api), ENGINE: version}, "hash_formats": [], **members,
+    }  # fmt: skip
+
+
+def scene(old, new, stored=(), patterns=("*",)):
+    request = {"patterns": patterns, "urls": ["http://old", "http://new"], "finish": False, "accept": []}
+    return batch.scene(state.load(dict(stored)), old, new, request)
+
+
+def test_hosts_need_no_facts():
+    hostvars = {
+        "a": {"ansible_host": "10.0.0.1", "cloudant_new_ssl": "false"},
+        "b": {"cloudant_new_port": "1"},
+        "c": {"fleet_cluster": "x"},
+    }
+    assert hosts.url(hosts.new_server(["a"], hostvars)) == "http://10.0.0.1:5984"
+    assert hosts.nodes(["b"], hostvars, "cloudant_new") == [{"host": "b", "port": 1}]
+    assert hosts.mates("b", hostvars, list(hostvars)) == ["b", "a"]
+    with pytest.raises(FleetError, match="typo is not in the inventory"):
+        hosts.new_server(["typo"], hostvars)
+
+
+@pytest.mark.parametrize(
+    ("product", "patterns", "expected"),
+    [
+        ("couchdb", ["*"], (["dbs", "shop", "stats", "_users"], [])),
+        ("cloudant", ["*"], (["shop", "_users"], ["dbs", "stats"])),
+        ("cloudant", ["s*", "dbs", "_replicator"], (["dbs", "shop"], ["stats"])),
+    ],
+)
+def test_selection(product, patterns, expected):
+    assert batch.select(info("_users", "stats", "shop", "dbs", product=product), patterns) == expected
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "members", "expected"),
+    [
+        (info("a"), info(), HEALTHY, set()),
+        (DOWN, info(), HEALTHY, {"old-cluster-unreachable"}),
+        (info("a"), DOWN, HEALTHY, {"new-cluster-unreachable"}),
+        (info("a"), info(), DOWN, {"cluster-unchecked"}),
+        (info(instance="x"), info(databases={}), HEALTHY, {"databases-none", "replicator-none"}),
+        (info("a", replications=["mine"], settings=None), info(), HEALTHY, {"replications-own", "settings-unchecked"}),
+        (info("keys", "stats", product="cloudant"), info(), HEALTHY, {"security-cloudant", "databases-left"}),
+        (
+            info("a", version="1.7.1", local=None),
+            info(),
+            DOWN,
+            {"local-documents-unlisted", "query-engine-differs", "settings-differ"},
+        ),
+        (info("a", instance=None), info("a", instance=None), HEALTHY, {"cluster-same", "documents-there"}),
+    ],
+)
+def test_findings(old, new, members, expected):
+    assert {one["id"] for one in findings.preflight(scene(old, new), old, new, [members, HEALTHY])} == expected
+
+
+@pytest.mark.parametrize(("name", "in_use"), [("moving", []), ("finishing", ["a"]), ("moved", ["a"])])
+def test_released_state_files(name, in_use):
+    stored = {"cluster": "u", "compared": {"a": [1, 1]}, "state": name}
+    found = scene(info("a", "b"), info("a"), stored)
+    assert (found["pending"], found["in_use"], found["occupied"], found["moved"]) == (["a", "b"], in_use, [], False)
+    assert scene(info("a"), info("a", uuid="other"), stored)["occupied"] == ["a"]
+    assert deprecated.note(found, stored["compared"], name) == stored
+
+
+def test_a_newer_state_file_is_refused():
+    with pytest.raises(FleetError, match="newer version"):
+        state.load({"format": 3})
+
+
+def test_only_finished_batches_survive_the_old_cluster():
+    stored = state.finished(scene(info("a", "b"), info(), patterns=["a"]))
+    assert [scene(DOWN, info("a"), stored, [pattern])["moved"] for pattern in ("a", "b", "*")] == [True, False, False]
+    assert not scene(info(), info("a", replications=["dbfleet http://old a a"]), stored, ["a"])["moved"]
+
+
+@pytest.mark.parametrize(
+    ("reason", "expected", "acceptable"), [("unreachable", "partly", True), ("not-found", "differs", False)]
+)
+def test_a_failed_comparison_follows_the_verdict_rule(reason, expected, acceptable):
+    old, new = info("a", "never-started"), info()
+    assessed = results.assess(scene(old, new), {"databases": {"a": {**DOWN, "reason": reason}}}, [])
+    verdict = results.verdict(assessed, old, new, [])
+    assert (
+        coverage(verdict["record"]) == expected
+        and verdict["objection"]
+        and "never-started" in verdict["record"]["skipped"][-1]
+    )
+    assert (results.verdict(assessed, old, new, ["verification-partial"])["objection"] == "") is acceptable
+
+
+def test_disk_space():
+    old, new = info("a"), info()
+    output = "Filesystem 1024-blocks Used Available Capacity Mounted on\r\n/dev/a b 99999 1 {} 5% /x\r\n"
+    measured = [{"item": f"n{size}", "stdout": output.format(size << 10)} for size in (44, 45, 99)] + [
+        {"item": "closed", "unreachable": True}
+    ]
+    short, unknown = disk.disk_findings(measured, scene(old, new), old, new)
+    assert (
+        "45 MiB" in short["message"]
+        and short["message"].endswith("but n44 has 44 MiB free")
+        and "closed" in unknown["message"]
+    )
+    assert [disk.data_directory(given, new) for given in ("", "/srv")] == ["/opt/couchdb/data", "/srv"]
+
+
+def test_deprecated_functions():
+    kept = deprecated.without({"a": [1, 1], "b": [2, 2]}, {"databases": {"a": {"changed": True}}})
+    record = deprecated.final_comparison(kept, ["a", "b"])
+    assert (record["before"], record["skipped"]) == ({"databases": 1, "documents": 2}, ["database a"])
+
+
+@pytest.mark.parametrize("new", [info("a", uuid="other", max_document_size=0), info(uuid="other", databases={}), DOWN])
+def test_both_released_signatures_agree(new):
+    apply = FilterModule().filters()["cloudant_to_new_cluster"]
+    old, urls = info("a", "stats", product="cloudant", replications=["mine"]), ["http://old", "http://new"]
+    node, empty = {"package": {}, "disk": {"state_dir": {"free": 1}}}, {"databases": {}}
+    first = apply(old, "scene", new, {}, ["*"], urls)
+    second = apply(state.load({}), "scene", old, new, {"patterns": ["*"], "urls": urls, "finish": False, "accept": []})
+    assert (first["databases"], first["left"], first["state"]) == (["a"], ["stats"], "moving")
+    assert apply(node, "summary", first, "east") == apply(node, "summary", second, old, new, "east")
+    assert apply(first, "preflight", DOWN, HEALTHY) == apply(second, "preflight", old, new, [DOWN, HEALTHY]) != []
+    assert apply(["a"], "copied", empty, empty) == apply(second, "copied", empty, empty)
+    assert apply(first, "note", {}, "moved") == apply(second, "note", {}, "moved")

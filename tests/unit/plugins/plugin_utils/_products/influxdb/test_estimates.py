@@ -1,0 +1,38 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import estimates
+
+GB = 10**9
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"), [(0.2, "1 s"), (23, "25 s"), (200, "3 min"), (3000, "50 min"), (40000, "10 h")]
+)
+def test_durations_are_coarse(seconds, text):
+    assert estimates.rough(seconds) == text
+
+
+def test_an_upgrade_is_estimated_from_the_check():
+    size = {"index_bytes": 3 * GB, "inmem_index_bytes": 3 * GB, "wal_values": 400000, "series": 1000000, "seconds": 180}
+    check = {"size": size, "progress": {"shards_total": 50, "bytes_total": 100 * GB, "series_done": 40000}}
+    [found] = estimates.upgrade(check)
+    assert "For 100.0 GB of data, expect roughly 20 s of downtime and 5 min of verification" in found["message"]
+    [tsi1] = estimates.upgrade({**check, "size": {**size, "inmem_index_bytes": 0}})
+    assert "roughly 2 s of downtime" in tsi1["message"]
+
+
+def test_a_migration_is_estimated_by_how_its_shards_travel():
+    assert estimates.migration({"files": 90 << 30, "values": 1 << 30}, 2, False)["message"] == (
+        "Copying and comparing takes roughly 60 min, while the server runs: 90.00 GB as files and 1.00 GB by value."
+        " The data nodes need 182.00 GB for that in all"
+    )
+    assert (
+        "20 h, all of it downtime: 84.75 GB by value."
+        in estimates.migration({"files": 0, "values": 91 * GB}, 2, True)["message"]
+    )

@@ -1,0 +1,98 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Refusals and verdicts of a rehearsal."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import trial
+
+NODE = {"version": "1.8.10", "peers": [], "resume": None, "config_error": None, "server": {"version": "1.8.10"}}
+SAME = {"before": {"values": 2}, "after": {"values": 2}, "sentence": "2 values verified"}
+PARTLY = {**SAME, "skipped": ["shard 3"]}
+RESULT = {"problem": "", "comparison": SAME, "version": "1.12.4", "startup_seconds": 1.5, "peak_memory_bytes": 9 << 20}
+
+
+@pytest.mark.parametrize(
+    ("facts", "reason"),
+    [
+        ({}, ""),
+        ({"version": "0.11.1"}, "Raft store"),
+        ({"shards": {"b1": ["db/default/1"]}}, "b1 or bz1"),
+        ({"version": "1.8.10-c1.1.2"}, "production cluster"),
+        ({"version": ""}, "No standalone InfluxDB"),
+        ({"version": "1.12.5"}, "a later 1.x"),
+        ({"resume": {"target": "1.12.4"}}, "unfinished"),
+        ({"server": None, "api": {"message": "Wrong password."}}, "Wrong password"),
+    ],
+)
+def test_refusals(facts, reason):
+    found = trial.trial_refusal(NODE | facts, "1.12.4", {"conffiles": {}})
+    assert reason in found
+    assert bool(found) == bool(reason)
+
+
+@pytest.mark.parametrize(
+    ("result", "accept", "line"),
+    [
+        ({}, [], "passed: 2 values verified; start-up 1.5 s; peak memory 9 MiB"),
+        ({"comparison": PARTLY}, [], "failed: The data was only partly compared"),
+        ({"comparison": PARTLY}, ["verification-partial"], "partial: 2 values verified; not compared: shard 3"),
+        ({"comparison": {**SAME, "differences": ["x"]}}, ["verification-partial"], "failed: The data comparison found"),
+        ({"comparison": {}}, [], "failed: The data was not compared"),
+        ({"version": "1.8.10"}, [], "failed: The trial server reports version 1.8.10"),
+        (None, [], "failed: The node became unreachable"),
+    ],
+)
+def test_verdicts(result, accept, line):
+    outcome = {} if result is None else trial.trial_outcome(RESULT | result, "1.12.4", accept)
+    facts = {"fleet_node": NODE, "fleet_wish": {"target_version": "1.12.4"}, "fleet_outcome": outcome}
+    report = trial.trial_report(["db1"], {"db1": facts}, "run")
+    assert trial.trial_lines(report)[0].startswith(f"db1 (1.8.10 -> 1.12.4) {line}")
+    assert report["failed"] == (["db1"] if line.startswith("failed") else [])
+
+
+SERVED = {"differences": [], "skipped": [], "lost_shards": [], "sentence": "2 values are served"}
+PASSED = {**RESULT, "served": SERVED, "seconds": 3}
+LOSS = {**PASSED, "served": {**SERVED, "differences": ["Shard 1"]}, "comparison": {**SAME, "differences": ["Shard 1"]}}
+NO_MEMORY = {"msg": "Not enough free memory. What to do: free some.", "reason": "memory"}
+
+
+@pytest.mark.parametrize(
+    ("result", "policy", "expected"),
+    [
+        ({"memory_limit_bytes": 1}, "auto", []),
+        (PASSED, "auto", []),
+        (LOSS, "auto", [("trial-loss", "blocker")]),
+        (NO_MEMORY, "auto", [("trial-skipped", "warning")]),
+        (NO_MEMORY, "always", [("trial-skipped", "error")]),
+        (
+            {**PASSED, "problem": "It reached its memory limit.", "reason": "memory"},
+            "auto",
+            [("trial-skipped", "warning")],
+        ),
+        ({**PASSED, "problem": "It exited."}, "auto", [("trial-failed", "blocker")]),
+        ({"msg": "Raft", "reason": "unsupported"}, "auto", [("trial-skipped", "info")]),
+        ({"msg": "influxdb_trial is yes", "reason": "unsupported"}, "yes", [("trial-skipped", "error")]),
+        ({}, "auto", [("trial-failed", "blocker")]),
+    ],
+)
+def test_findings_of_a_change(result, policy, expected):
+    found = trial.trial_outcome(result, "1.12.4", [], policy)["findings"]
+    assert [(one["id"], one["severity"]) for one in found] == expected
+
+
+@pytest.mark.parametrize(
+    ("target", "policy", "reason"), [("1.3.9", "auto", ""), ("0.11.1", "auto", "Raft"), ("1.12.4", "never", "never")]
+)
+def test_a_change_may_go_to_an_earlier_version(target, policy, reason):
+    found = trial.trial_refusal(NODE, target, {}, policy)
+    assert (reason in found, bool(found)) == (True, bool(reason))
+
+
+@pytest.mark.parametrize(("accept", "status"), [([], "failed"), (["trial-loss"], "partial")])
+def test_a_rehearsal_may_accept_a_loss(accept, status):
+    assert trial.trial_outcome(LOSS, "1.12.4", accept)["status"] == status
