@@ -8,16 +8,16 @@ LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
 # The phases of "make test", in order. "b:a" runs b only if a passed; "b+c" runs both in parallel.
-PHASES ?= lint+docs-lint+package+sanity+lab units+engine:lab molecule:lab+smoke:lab
+PHASES ?= lint+docs-lint+package+sanity+lab units+integration:lab molecule:lab+smoke:lab
 # What "make test-all" adds.
-EXTRA_PHASES := units-extra+sanity-extra+engine-extra sample-extra:lab
+EXTRA_PHASES := units-extra+sanity-extra+integration-extra sample-extra:lab
 
-.PHONY: help test lint docs-lint units engine sanity package lab molecule sample faults real bench demo format clean
+.PHONY: help test lint docs-lint units integration sanity package lab molecule sample faults real bench demo format clean
 .PHONY: check dev units-fast docs record-release
-.PHONY: test-all test-extra engine-extra units-extra sanity-extra smoke sample-extra
+.PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-15s %s\n", $$1, $$2 }'
+	@sed -n 's/^\([a-z-]*\):[^#]*## /\1|/p' Makefile | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
 dev: ## create .venv, in which "pytest path/to/test.py" works
 	@$(PYTHON) tests/tools/dev.py
@@ -49,19 +49,19 @@ docs-lint: ## plugin documentation, changelog fragments, generated files, links 
 units: ## unit tests on the oldest and the newest Python (PYTHONS="3.11", TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/units.py
 
-units-fast: ## unit tests on one Python in parallel, without tests/unit/lab_* (TESTS="tests/unit/...")
+units-fast: ## unit tests on one Python in parallel, without tests/unit/lab (TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/dev.py --units
 
 units-extra: ## unit tests on the Pythons in between
 	@$(PYTHON) tests/tools/units.py --extra
 
-engine: ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/engine/...", DBFLEET_INFLUXD=BINARY)
+integration: ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/integration/...", DBFLEET_INFLUXD=BINARY)
 	@$(LAB) setup
-	@$(PYTHON) tests/tools/engine.py
+	@$(PYTHON) tests/tools/integration.py
 
-engine-extra: ## the engine tests marked extra
+integration-extra: ## the integration tests marked extra
 	@$(LAB) setup
-	@TESTS="tests/engine -m extra" $(PYTHON) tests/tools/engine.py
+	@TESTS="tests/integration -m extra" $(PYTHON) tests/tools/integration.py
 
 sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.22")
 	@$(PYTHON) tests/tools/sanity.py

@@ -17,9 +17,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "shared"))
 
 from holdings import ADMIN, Couch
 
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.couch import PORT
-from dbfleet_lab.couch_load import Load
+from dbfleet_lab.clients.couch_load import Load
+from dbfleet_lab.clients.couchdb_api import PORT
+from dbfleet_lab.clients.influxdb_load import Prober
 
 PAUSE = 0.1
 

@@ -17,7 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "shared"))
 
 from holdings import ADMIN, Couch
 
-from dbfleet_lab.couch_load import Load
+from dbfleet_lab.clients.couch_load import Load
 
 PAUSE = 0.1
 

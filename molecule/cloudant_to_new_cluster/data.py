@@ -13,7 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "shared"))
 
 from holdings import ADMIN, Couch
 
-from dbfleet_lab import couch_fixture
+from dbfleet_lab.datasets import couch_fixture
 
 FILE = {"content_type": "text/plain", "data": base64.b64encode(b"what is attached").decode("ascii")}
 

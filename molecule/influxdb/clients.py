@@ -16,9 +16,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.production_clients import Clients
-from dbfleet_lab.production_model import Model
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.datasets.production_model import Model
 
 
 def main(flag: str, result: str, *nodes: str) -> None:

@@ -17,8 +17,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
-from dbfleet_lab.clients import Prober, Writer
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Prober, Writer
 
 PAUSE = 0.1
 

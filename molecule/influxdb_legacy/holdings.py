@@ -11,8 +11,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
-from dbfleet_lab.influxdb_legacy_clients import LegacyWriter, holdings
-from dbfleet_lab.influxdb_legacy_fixture import LegacyInflux
+from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter, holdings
+from dbfleet_lab.datasets.influxdb_legacy_fixture import LegacyInflux
 
 
 def writer(address: str, name: str) -> LegacyWriter:

@@ -16,7 +16,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
 
 PAUSE = 0.05
 

@@ -15,8 +15,8 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lab"))
 
-from dbfleet_lab.couch import Couch
-from dbfleet_lab.couch_fixture import ADMIN
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
 # The server logs changes of other databases to this one asynchronously, and rewrites this document on upgrade.

@@ -24,8 +24,8 @@ sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 import common  # noqa: E402  (the path above is needed first)
 import venvs  # noqa: E402
 
-from dbfleet_lab import loopback_couchdb  # noqa: E402
 from dbfleet_lab.couch_binaries import NEW, OLD  # noqa: E402
+from dbfleet_lab.loopback import couchdb  # noqa: E402
 
 SIZES = {"databases": [(100, 3), (1000, 3)], "documents": [(1, 20_000), (1, 200_000)]}
 MAX_RATIO, MAX_MEGABYTES = 12, 150
@@ -58,15 +58,15 @@ def measure(collections, preload, databases, documents):
     with (
         tempfile.TemporaryDirectory(dir="/dev/shm") as first,
         tempfile.TemporaryDirectory(dir="/dev/shm") as second,
-        loopback_couchdb.cluster(Path(first), 1, OLD, CONFIG) as (old,),
-        loopback_couchdb.cluster(Path(second), 1, NEW, CONFIG) as (new,),
+        couchdb.cluster(Path(first), 1, OLD, CONFIG) as (old,),
+        couchdb.cluster(Path(second), 1, NEW, CONFIG) as (new,),
     ):
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda server: fill(server, databases, documents), [old, new] if preload else [old]))
         output = subprocess.check_output(
             [venvs.environment("units", "3.11") / "bin" / "python", "-B", "-c", WORKER],
             input=json.dumps([{"port": one.port, "user": one.user, "password": one.password} for one in (old, new)]),
-            env={"PYTHONPATH": os.pathsep.join(map(str, [collections, TESTS / "engine"])), "LC_ALL": "C.UTF-8"},
+            env={"PYTHONPATH": os.pathsep.join(map(str, [collections, TESTS / "integration"])), "LC_ALL": "C.UTF-8"},
             text=True,
         )
     cpu, wall, memory = json.loads(output)

@@ -16,8 +16,8 @@ from typing import Any
 
 from gate import ask
 
-from dbfleet_lab import loopback_couchdb
-from dbfleet_lab.loopback_couchdb import HOST, PASSWORD, USER, Server
+from dbfleet_lab.loopback import couchdb
+from dbfleet_lab.loopback.couchdb import HOST, PASSWORD, USER, Server
 
 HOLDERS = 3
 DOCUMENTS = [{"number": number} for number in range(5)]
@@ -55,9 +55,9 @@ def main(repeat: int, copies: list[int]) -> None:
     config = {"couchdb": {"max_dbs_open": sizes[-1] + 100}}
     with (
         tempfile.TemporaryDirectory() as directory,
-        loopback_couchdb.cluster(Path(directory), HOLDERS, config=config) as cluster,
+        couchdb.cluster(Path(directory), HOLDERS, config=config) as cluster,
     ):
-        for name in loopback_couchdb.SYSTEM_DATABASES:
+        for name in couchdb.SYSTEM_DATABASES:
             cluster[0].delete(f"/{name}")
         for there, databases in zip([0, *sizes], sizes, strict=False):
             fill(cluster, range(there, databases))

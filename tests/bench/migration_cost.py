@@ -26,9 +26,9 @@ sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 import common  # noqa: E402  (the path above is needed first)
 import venvs  # noqa: E402
 
-from dbfleet_lab.influxd import Influxd  # noqa: E402
-from dbfleet_lab.loopback_cluster import LoopbackCluster  # noqa: E402
-from dbfleet_lab.production_model import Model, Shape  # noqa: E402
+from dbfleet_lab.datasets.production_model import Model, Shape  # noqa: E402
+from dbfleet_lab.loopback.influxd import Influxd  # noqa: E402
+from dbfleet_lab.loopback.influxdb_cluster import LoopbackCluster  # noqa: E402
 
 POINTS = Shape(measurements=5, fields=10, weeks=4, hosts=5, points=220)
 SHARDS = Shape(measurements=2, fields=5, weeks=20, hosts=2, points=10)

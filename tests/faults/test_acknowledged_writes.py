@@ -22,8 +22,8 @@ import test_new_cluster as new_cluster
 from conftest import Fleet, Run, task
 from test_resume import wait_for_output
 
-from dbfleet_lab.clients import Writer
-from dbfleet_lab.couch_load import Load
+from dbfleet_lab.clients.couch_load import Load
+from dbfleet_lab.clients.influxdb_load import Writer
 
 Start = Callable[..., Any]
 server, move = migration.server, new_cluster.move

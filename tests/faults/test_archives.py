@@ -22,11 +22,11 @@ import yaml
 from conftest import LAB, Fleet
 from test_resume import frozen_swap, kill_swap, wait_for_workers
 
-from dbfleet_lab import production
-from dbfleet_lab.fixture import ADMIN
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.meta import MetaNode
-from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_meta_api import MetaNode
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.datasets import production
+from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
 pytestmark = pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real binaries")

@@ -17,9 +17,9 @@ from conftest import Fleet, Run, packages, task
 from test_refusals import refused
 from test_resume import frozen_swap, kill_at, kill_swap, swap, wait_for_workers
 
-from dbfleet_lab.couch import PORT, Couch
-from dbfleet_lab.couch_fixture import ADMIN
-from dbfleet_lab.couch_load import FAILED, Load
+from dbfleet_lab.clients.couch_load import FAILED, Load
+from dbfleet_lab.clients.couchdb_api import PORT, Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "3.2.2", "3.3.1"

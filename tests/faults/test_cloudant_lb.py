@@ -13,7 +13,7 @@ import yaml
 from conftest import Fleet, Run, packages, task
 from test_resume import kill_at
 
-from dbfleet_lab.clients import Prober
+from dbfleet_lab.clients.influxdb_load import Prober
 
 OUT = "/var/lib/dbfleet/cloudant_lb_out.json"
 

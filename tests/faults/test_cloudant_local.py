@@ -17,10 +17,10 @@ from conftest import LAB, Fleet, Run, task
 from test_refusals import refused
 from test_resume import kill_at
 
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.couch import Couch
-from dbfleet_lab.couch_fixture import ADMIN
-from dbfleet_lab.couch_load import Load
+from dbfleet_lab.clients.couch_load import Load
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.shell import PATIENCE
 
 OLD, NEW = "1.0.0.5", "1.1.0"

@@ -20,14 +20,14 @@ from conftest import Run, task
 from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Start, is_whole, noticed_nothing, package
 from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
 
-from dbfleet_lab import genuine
-from dbfleet_lab.couch import Couch
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import LabError, wait_until
 
 FIRST, MIDDLE, LAST = "3.3.1", "3.4.3", "3.5.2"
 ETC = "/opt/couchdb/etc"
 needs_vendor = pytest.mark.skipif(
-    not {FIRST, MIDDLE, LAST} <= set(genuine.versions("couchdb")), reason="needs Apache's packages"
+    not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
 )
 
 

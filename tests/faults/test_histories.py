@@ -21,7 +21,7 @@ from histories.model import Model
 from histories.player import Player
 from histories.steps import Generator, parse
 
-from dbfleet_lab import genuine
+from dbfleet_lab.packaging import vendor_packages
 
 Start = Callable[..., Fleet]
 
@@ -113,6 +113,6 @@ def test_a_given_history(fleet: Start, setup: str) -> None:
 @pytest.mark.parametrize("setup", VENDOR)
 def test_there_and_back_with_vendor_packages(fleet: Start, setup: str) -> None:
     chain, history = VENDOR[setup]
-    if not set(chain) <= set(genuine.versions(SETUPS[setup][0].name)):
+    if not set(chain) <= set(vendor_packages.versions(SETUPS[setup][0].name)):
         pytest.skip(f"needs the vendor's packages of {', '.join(chain)}")
     play(fleet, setup, history, chain)

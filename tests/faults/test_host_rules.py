@@ -17,7 +17,7 @@ from conftest import LAB, Fleet, packages
 from test_refusals import refused
 from test_rpm import BOTH, REPOSITORIES, TOOLS
 
-from dbfleet_lab import variants
+from dbfleet_lab.packaging import variants
 
 Start = Callable[..., Any]
 OLD, NEW = packages() / "influxdb_1.3.9_amd64.deb", packages() / "influxdb_1.4.3_amd64.deb"

@@ -19,7 +19,7 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 from conftest import Fleet, Run, packages
 
-from dbfleet_lab import deb, genuine
+from dbfleet_lab.packaging import deb, vendor_packages
 
 NODE = "influx1"
 DATA = "/var/lib/influxdb/data"
@@ -40,7 +40,7 @@ def edit(path: Path, old: str, new: str) -> None:
 
 def package(version: str, directory: Path) -> Path:
     """Return the vendor's package, or the lab's under this version (six characters) with start scripts that behave alike."""
-    for one in genuine.packages():
+    for one in vendor_packages.packages():
         if (one.package, one.version) == ("influxdb", version):
             return one.file
     tree = directory / version
@@ -147,7 +147,9 @@ def test_rollback_replaces_compacted_series_files(fleet: Callable[..., Fleet], t
     upgrade(one, "1.12.4", tmp_path)
     one.sh(NODE, f"service influxdb stop; su -s /bin/sh -c '{COMPACT}' influxdb")
     assert "4096" in compacted(one)
-    if "1.12.4" not in genuine.versions("influxdb"):  # the lab's engine crashes on that segment under any version
+    if "1.12.4" not in vendor_packages.versions(
+        "influxdb"
+    ):  # the lab's server crashes on that segment under any version
         one.sh(NODE, f"find {DATA}/page -name 0000 -size 4096c -exec truncate -s +1 {{}} +")
     one.sh(NODE, RESTART)
     add_series(one)
@@ -166,7 +168,7 @@ def test_a_crash_at_startup_is_named_and_recover_repairs_it(fleet: Callable[...,
         "/usr/local/bin/truncate-series": TRUNCATE,
         drop_in: "[Service]\nExecStartPre=/usr/local/bin/truncate-series\n",
     }
-    if "1.8.10" not in genuine.versions("influxdb"):
+    if "1.8.10" not in vendor_packages.versions("influxdb"):
         files["/usr/local/bin/start.sh"] = f"#!/bin/bash\n{START}"
         files[drop_in] += f"ExecStart=\nExecStart={FORKING.replace('/usr/lib/influxdb/scripts', '/usr/local/bin')}\n"
     for path, text in files.items():

@@ -17,10 +17,10 @@ from conftest import Fleet, Run, packages, task
 from test_refusals import refused
 from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
 
-from dbfleet_lab.clients import Prober, Writer
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.influxdb_enterprise import DataNodes
-from dbfleet_lab.meta import MetaNode
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Prober, Writer
+from dbfleet_lab.clients.influxdb_meta_api import MetaNode
+from dbfleet_lab.provisioning.influxdb_enterprise import DataNodes
 from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "1.8.10-c1.1.2", "1.8.11-c1.2.0"
@@ -294,7 +294,7 @@ def test_rebalance_compares_on_every_run(cluster: Cluster) -> None:
     idle = cluster.run(playbook="influxdb_rebalance")
     assert idle.code == 0, idle.text
     assert "no differences" in idle.text
-    # The engine's own port bypasses replication.
+    # The wrapped server's own port bypasses replication.
     write = "import urllib.request as u; u.urlopen('http://127.0.0.1:8087/write?db=metrics', b'only v=1 5')"
     Influx(cluster.address("data1")).write("metrics", "", ["both v=1 5"])
     cluster.sh("data1", f'python3 -c "{write}"')

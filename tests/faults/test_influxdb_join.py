@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A server joins a cluster and rolls back. tests/engine/test_join.py kills the conversion at every step."""
+"""A server joins a cluster and rolls back. tests/integration/test_join.py kills the conversion at every step."""
 
 from __future__ import annotations
 
@@ -19,10 +19,11 @@ from conftest import Run, task
 from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
 from test_resume import kill_at
 
-from dbfleet_lab import packages, production
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.production_clients import Clients
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.datasets import production
+from dbfleet_lab.packaging import packages
 from dbfleet_lab.shell import LabError
 
 ROLE = "influxdb_to_enterprise"

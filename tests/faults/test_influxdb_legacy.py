@@ -17,8 +17,8 @@ from conftest import Fleet, Run, packages, task
 from test_refusals import refused, wait_for
 from test_resume import kill_at, wait_for_workers
 
-from dbfleet_lab.influxdb_legacy_clients import LegacyWriter, holdings
-from dbfleet_lab.influxdb_legacy_fixture import END, LegacyInflux
+from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter, holdings
+from dbfleet_lab.datasets.influxdb_legacy_fixture import END, LegacyInflux
 
 OLD, NEW, LATER = "0.7.3", "0.8.3", "0.8.8"
 SHARED = "/opt/influxdb/shared"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A migration with influxd-ctl restore. The simulator reports an Enterprise version, and a script restores into its engines."""
+"""A migration with influxd-ctl restore. The simulator reports an Enterprise version, and a script restores into its servers."""
 
 from __future__ import annotations
 

@@ -14,11 +14,11 @@ import pytest
 from conftest import Fleet, Run, task
 from test_resume import kill_at, wait_for_output
 
-from dbfleet_lab import production
-from dbfleet_lab.clients import Writer
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.production_clients import Clients
-from dbfleet_lab.production_model import Model
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Writer
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.datasets import production
+from dbfleet_lab.datasets.production_model import Model
 from dbfleet_lab.shell import LabError
 
 ADMIN = ("admin", "lab-admin-pw")

@@ -14,9 +14,9 @@ from conftest import Fleet, task
 from test_cloudant_db import Cluster
 from test_resume import kill_at
 
-from dbfleet_lab.couch import Couch
-from dbfleet_lab.couch_fixture import ADMIN, load
-from dbfleet_lab.couch_load import Load
+from dbfleet_lab.clients.couch_load import Load
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN, load
 from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "db1", "db2"

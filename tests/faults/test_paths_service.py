@@ -13,7 +13,7 @@ from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
 from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, fill
 from test_resume import kill_at, wait_for_workers
 
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.shell import wait_until
 
 Start = Callable[..., Fleet]

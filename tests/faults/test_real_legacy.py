@@ -18,15 +18,16 @@ from conftest import LAB, TESTS, Fleet, Run, packages, task
 from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
 from test_resume import kill_at
 
-from dbfleet_lab import genuine
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.influxdb_legacy_clients import FAILED
-from dbfleet_lab.influxdb_legacy_fixture import END
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_legacy_clients import FAILED
+from dbfleet_lab.datasets.influxdb_legacy_fixture import END
+from dbfleet_lab.packaging import vendor_packages
 
 pytestmark = [
     pytest.mark.vendor,
     pytest.mark.skipif(
-        not {OLD, NEW} <= set(genuine.versions("influxdb_legacy")), reason=f"needs real packages of {OLD} and {NEW}"
+        not {OLD, NEW} <= set(vendor_packages.versions("influxdb_legacy")),
+        reason=f"needs real packages of {OLD} and {NEW}",
     ),
 ]
 
@@ -94,7 +95,9 @@ def test_every_acknowledged_write_arrives(fleet: Callable[..., Any], nodes: int)
     arrived(one, run, acknowledged)
 
 
-@pytest.mark.skipif(LATER not in genuine.versions("influxdb_legacy"), reason=f"needs the real package of {LATER}")
+@pytest.mark.skipif(
+    LATER not in vendor_packages.versions("influxdb_legacy"), reason=f"needs the real package of {LATER}"
+)
 def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) -> None:
     one = start(fleet)
     assert one.run().code == 0
@@ -210,7 +213,8 @@ def test_the_vendors_procedure_for_0_7(fleet: Callable[..., Any]) -> None:
 
 
 @pytest.mark.skipif(
-    not {"0.11.1", "1.4.3"} <= set(genuine.versions("influxdb")), reason="needs real packages of 0.11.1 and 1.4.3"
+    not {"0.11.1", "1.4.3"} <= set(vendor_packages.versions("influxdb")),
+    reason="needs real packages of 0.11.1 and 1.4.3",
 )
 def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
     one = fleet("--version", "0.11.1", "--nodes", "1")

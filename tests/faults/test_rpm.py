@@ -17,8 +17,8 @@ import test_metastore as metastore
 from conftest import Fleet, lab, packages
 from test_resume import frozen_swap, kill_swap
 
-from dbfleet_lab import couch_fixture
-from dbfleet_lab.clients import Prober
+from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.datasets import couch_fixture
 from dbfleet_lab.shell import wait_until
 
 BOTH = {

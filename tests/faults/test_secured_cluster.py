@@ -18,16 +18,17 @@ from test_influxdb_enterprise import DATA, METAS, NEW, OLD, Cluster
 from test_influxdb_join import add_names, verified
 from test_influxdb_to_enterprise import ADMIN, Server
 
-from dbfleet_lab import genuine, keys, packages
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.clients import Writer
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.influxdb import TLS_FOLDER
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Writer
+from dbfleet_lab.containers import keys
+from dbfleet_lab.packaging import packages, vendor_packages
+from dbfleet_lab.provisioning.influxdb import TLS_FOLDER
 
 pytestmark = [
     pytest.mark.vendor,
     pytest.mark.skipif(
-        "1.2.0" not in genuine.versions("influxdb-data"), reason="needs real packages of InfluxDB Cluster"
+        "1.2.0" not in vendor_packages.versions("influxdb-data"), reason="needs real packages of InfluxDB Cluster"
     ),
 ]
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 from conftest import packages
 
-from dbfleet_lab import genuine
+from dbfleet_lab.packaging import vendor_packages
 
 CONFIG = "/etc/influxdb/influxdb.conf"
 ADMIN = {"influxdb_admin_user": "boss", "influxdb_admin_password": "boss-password"}
@@ -170,7 +170,9 @@ def test_a_swap_that_ended_with_the_host_is_finished_and_verified(fleet):
     assert (again.statuses(), again.nodes["influx1"]["data"]) == ({"influx1": "done"}, "same")
 
 
-@pytest.mark.skipif(not {"1.8.10", "1.12.4"} <= set(genuine.versions("influxdb")), reason="needs the vendor's packages")
+@pytest.mark.skipif(
+    not {"1.8.10", "1.12.4"} <= set(vendor_packages.versions("influxdb")), reason="needs the vendor's packages"
+)
 def test_what_only_the_newer_version_can_do(fleet):
     one = fleet("--version", "1.8.10")
     target = {

@@ -17,8 +17,8 @@ import test_new_cluster as new_cluster
 import yaml
 from conftest import installation
 
-from dbfleet_lab.couch_fixture import ADMIN
-from dbfleet_lab.haproxy import STATISTICS
+from dbfleet_lab.datasets.couch_fixture import ADMIN
+from dbfleet_lab.provisioning.haproxy import STATISTICS
 
 ON_LOOPBACK = (
     "sed -i '/^\\[http\\]/a bind-address = \"127.0.0.1:8086\"' /etc/influxdb/influxdb.conf;"

@@ -14,10 +14,10 @@ from conftest import BAD, PATIENCE
 from test_indexes import DATA, NODE, RESTART, package, post, query, write
 from test_rehearse import leftovers
 
-from dbfleet_lab import production
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.production_clients import Clients
-from dbfleet_lab.production_model import Model
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.datasets import production
+from dbfleet_lab.datasets.production_model import Model
 
 ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
 FLUSH = "influxd backup -portable $(mktemp -d) > /dev/null"

@@ -26,7 +26,7 @@ def environment():
     """Return this checkout's environment. It lives in the cache, so that no tool finds it by walking the checkout."""
     directory, collections = venvs.environment("dev", owner=common.WORK.name), common.WORK / "dev"
     link(collections / "ansible_collections" / "dbfleet" / "upgrade", common.REPOSITORY)
-    paths = [collections, common.REPOSITORY / "tests" / "lab", common.REPOSITORY / "tests" / "engine"]
+    paths = [collections, common.REPOSITORY / "tests" / "lab", common.REPOSITORY / "tests" / "integration"]
     # Test files share names and have no __init__.py. pyproject.toml would impose this mode on the fault tests too.
     import_mode = "import os; os.environ.setdefault('PYTEST_ADDOPTS', '--import-mode=importlib')"
     [site_packages] = directory.glob("lib/python*/site-packages")

@@ -63,7 +63,7 @@ def unknown_names(root, pages):
         "plugins/**/*.py",
         "docs/examples/**/*.yml",
         "molecule/**/*.yml",
-        "tests/lab/*/*.py",
+        "tests/lab/dbfleet_lab/**/*.py",
     )
     words = {
         word

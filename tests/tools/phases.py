@@ -92,16 +92,16 @@ def make(target: str, mark: str, failures: deque[str]) -> None:
 
 def summary(rows: list[Row], seconds: float) -> str:
     """Return the table of timings, the errors, and a last line with the counts."""
-    lines = [f"{row.name:<14}{row.seconds:>9.1f}  {row.result}" for row in rows]
+    lines = [f"{row.name:<19}{row.seconds:>9.1f}  {row.result}" for row in rows]
     failures = [f"{row.name}: {line}" for row in rows for line in row.failures]
     passed = sum(row.result == "passed" for row in rows)
-    head = f"{'phase':<14}{'seconds':>9}  result"
+    head = f"{'phase':<19}{'seconds':>9}  result"
     return "\n".join(
         [
             "",
             head,
             *lines,
-            f"{'total':<14}{seconds:>9.1f}",
+            f"{'total':<19}{seconds:>9.1f}",
             "",
             *failures,
             f"{passed} passed, {len(rows) - passed} failed",

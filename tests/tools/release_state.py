@@ -18,7 +18,7 @@ import tempfile
 from importlib import import_module
 from pathlib import Path
 
-from dbfleet_lab.influxd import Influxd, default_binary
+from dbfleet_lab.loopback.influxd import Influxd, default_binary
 
 COLLECTION = "ansible_collections.dbfleet.upgrade"
 
@@ -85,13 +85,13 @@ def write_nodes(tree, dest, scratch):
             archive.add(host.folder, ".")
 
 
-def write_snapshot(dest, directory):
+def write_snapshot(suite, dest, directory):
     """Archive a server together with the snapshot of a restart that has no verdict yet."""
     with Influxd(directory / "server", default_binary()) as server:
         server.query("CREATE DATABASE db")
         server.write("db", (dest.parent / "points.txt").read_text())
         server.flush()
-        change = released("tests.engine.change").Change(server, directory / "backup")
+        change = released(f"tests.{suite}.change").Change(server, directory / "backup")
         change.check()
         change.restart()
     (directory / "origin").write_text(str(directory))
@@ -106,8 +106,10 @@ def main(tree, dest):
         write_plan_and_reports(tree, dest, Path(scratch))
         write_fingerprints(dest, scratch)
         write_nodes(tree, dest, scratch)
-        if (tree / "tests/engine/change.py").exists():
-            write_snapshot(dest, Path(scratch, "snapshot"))
+        # Older versions have the integration tests in tests/engine.
+        for suite in ("integration", "engine"):
+            if (tree / "tests" / suite / "change.py").exists():
+                write_snapshot(suite, dest, Path(scratch, "snapshot"))
 
 
 if __name__ == "__main__":

@@ -21,7 +21,7 @@ import venvs
 
 NODE_TESTS = ["tests/unit/plugins/module_utils", "tests/unit/plugins/modules"]
 ALL_TESTS = ["tests/unit"]
-LAB_TESTS = "tests/unit/lab_*"
+LAB_TESTS = "tests/unit/lab"
 SCRATCH_BYTES = 2 << 30
 """Bytes needed for temporary files, including those that pytest keeps from earlier runs."""
 

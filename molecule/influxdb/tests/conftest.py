@@ -19,7 +19,7 @@ sys.path.insert(0, str(SCENARIO))
 
 from holdings import Influx  # noqa: E402  (the path above is needed first)
 
-from dbfleet_lab.production_model import Model  # noqa: E402
+from dbfleet_lab.datasets.production_model import Model  # noqa: E402
 
 NOTES = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"])
 

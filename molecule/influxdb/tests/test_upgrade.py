@@ -11,8 +11,8 @@ import pytest
 from holdings import Influx, holdings
 from testinfra.host import Host
 
-from dbfleet_lab import production
-from dbfleet_lab.production_clients import KINDS
+from dbfleet_lab.clients.production_clients import KINDS
+from dbfleet_lab.datasets import production
 
 CONFIG = "/etc/influxdb/influxdb.conf"
 BACKUP = "backup/influxdb-1.3.9-1.4.3"

@@ -17,7 +17,7 @@ from testinfra.host import Host
 TREE = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(TREE / "tests" / "lab"))
 
-from dbfleet_lab.influx import Influx  # noqa: E402  (the path above is needed first)
+from dbfleet_lab.clients.influxdb_api import Influx  # noqa: E402  (the path above is needed first)
 
 RECORDED = TREE / "tests" / "fixtures" / "influxdb-0.11.1"
 ADMIN = ("admin", "adminpw")

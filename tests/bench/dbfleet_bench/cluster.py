@@ -15,8 +15,8 @@ from dbfleet_bench import cost
 from dbfleet_bench.comparison import FLOOR, Method, Sample, interleaved, swap_steps
 from dbfleet_bench.downtime import Downtime, evaluate
 from dbfleet_bench.fleets import Bench, Fleet, fleet
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Prober
 
 RELEASE = "1.1.2"
 META_NODES = 3

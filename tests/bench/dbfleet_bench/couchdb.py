@@ -11,8 +11,8 @@ from typing import ClassVar
 from dbfleet_bench.comparison import FLOOR, Method
 from dbfleet_bench.fleets import Fleet
 from dbfleet_bench.gate import PROGRAMS, Gate
-from dbfleet_lab.couch import Couch
-from dbfleet_lab.couch_fixture import ADMIN
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 
 RELEASES: Mapping[str, Sequence[str]] = {"3.2.2": ("--balancers", "1")}
 STAGED_PACKAGE, CREDENTIALS = "/root/couchdb.deb", "/root/couchdb.curl"

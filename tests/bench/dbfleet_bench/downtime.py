@@ -24,8 +24,8 @@ from dbfleet_bench.comparison import (
 )
 from dbfleet_bench.fleets import NEW, Bench, Fleet, fleet
 from dbfleet_bench.methods import COLLECTION, METHODS, customize_config
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_load import Prober
 
 TARGET = 1.25
 """Maximum ratio of the collection's downtime to the lower bound."""

@@ -21,7 +21,7 @@ from dataclasses import dataclass
 from http.client import HTTPException
 from pathlib import Path
 
-from dbfleet_lab.influxd import Influxd
+from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.shell import LabError
 
 DATABASE = "fleet"

@@ -20,12 +20,12 @@ import common
 import user
 from common import ToolError
 
-from dbfleet_lab import keys
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.fleet import Fleets
-from dbfleet_lab.inventory import SSH_OPTIONS
-from dbfleet_lab.node import Node
-from dbfleet_lab.podman import Podman
+from dbfleet_lab.containers import keys
+from dbfleet_lab.containers.fleet import Fleets
+from dbfleet_lab.containers.inventory import SSH_OPTIONS
+from dbfleet_lab.containers.node import Node
+from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.shell import PATIENCE
 
 LAB = common.REPOSITORY / "tests" / "lab" / "lab"

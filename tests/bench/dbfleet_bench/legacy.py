@@ -14,8 +14,8 @@ from common import ToolError
 from dbfleet_bench.comparison import Method, interleaved
 from dbfleet_bench.fleets import Bench, Fleet, fleet
 from dbfleet_bench.gate import PROGRAMS
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.influxdb_legacy_fixture import ADMIN, LegacyInflux
+from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.datasets.influxdb_legacy_fixture import ADMIN, LegacyInflux
 
 TARGET = 1.25
 """Maximum ratio of the downtime at the largest size to that at the smallest."""

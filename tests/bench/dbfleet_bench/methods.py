@@ -10,7 +10,7 @@ import common
 
 from dbfleet_bench.comparison import FLOOR, Method
 from dbfleet_bench.fleets import NEW, RELEASES, Fleet
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
 
 PLAYBOOK = Path(__file__).resolve().parents[1] / "plain.yml"
 SAMPLE = common.REPOSITORY / "tests" / "lab" / "packages" / "influxdb" / f"influxdb-{NEW}.conf"

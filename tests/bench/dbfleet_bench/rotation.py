@@ -13,8 +13,8 @@ from dbfleet_bench.comparison import Method, Sample, Summary, interleaved, media
 from dbfleet_bench.couchdb import BY_HAND, COLLECTION, METHODS, Cluster, Member
 from dbfleet_bench.fleets import Bench, fleet
 from dbfleet_bench.gate import Gate
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.couch import PORT
+from dbfleet_lab.clients.couchdb_api import PORT
+from dbfleet_lab.clients.influxdb_load import Prober
 
 TARGET = 2.0
 """Maximum ratio of the collection's time out of rotation to that of a manual upgrade."""

@@ -21,8 +21,8 @@ from typing import Any
 from dbfleet_bench import fleet_data
 from dbfleet_bench.fleet_data import DATABASE, Shape
 from dbfleet_bench.steps import Node, cpu_seconds, show
-from dbfleet_lab.influxd import Influxd
-from dbfleet_lab.loopback_cluster import LoopbackCluster
+from dbfleet_lab.loopback.influxd import Influxd
+from dbfleet_lab.loopback.influxdb_cluster import LoopbackCluster
 from dbfleet_lab.shell import wait_until
 
 FLEET = Shape(hosts=2000, cold=(4,) * 6, hot=(51,) * 5)

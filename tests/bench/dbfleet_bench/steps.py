@@ -14,8 +14,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from dbfleet_lab.influxd import Influxd
-from dbfleet_lab.production_model import TELEMETRY
+from dbfleet_lab.datasets.production_model import TELEMETRY
+from dbfleet_lab.loopback.influxd import Influxd
 
 BATCHES = 10
 """Writes of 1,000 values before the snapshot is prepared, and again between that and the stop."""

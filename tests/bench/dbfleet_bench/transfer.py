@@ -16,7 +16,7 @@ from common import ToolError
 from dbfleet_bench.cluster import Cluster
 from dbfleet_bench.comparison import Method, Sample, Summary, interleaved, ratio, summarize
 from dbfleet_bench.fleets import Bench, Fleet, fleet
-from dbfleet_lab.influx import Influx
+from dbfleet_lab.clients.influxdb_api import Influx
 
 TARGET = 1.0
 """Maximum ratio of the collection's time to the manual time."""

@@ -19,8 +19,8 @@ from pathlib import Path
 from typing import Any
 
 from dbfleet_bench.steps import Node, show
-from dbfleet_lab import production
-from dbfleet_lab.influxd import Influxd, default_binary
+from dbfleet_lab.datasets import production
+from dbfleet_lab.loopback.influxd import Influxd, default_binary
 
 DOWNTIME_TARGET = 1.25
 INDEXES = ["inmem", "tsi1"]

@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 from test_cloudant_db import Cluster
 
-from dbfleet_lab.couch import PORT, Couch
+from dbfleet_lab.clients.couchdb_api import PORT, Couch
 from dbfleet_lab.shell import LabError, wait_until
 from histories.host import Host
 from histories.product import Observation, Product

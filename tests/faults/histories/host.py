@@ -9,7 +9,7 @@ import subprocess
 from dataclasses import dataclass, field
 
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.podman import NETWORK, Podman
+from dbfleet_lab.containers.podman import NETWORK, Podman
 from dbfleet_lab.shell import wait_until
 
 WATCH = """

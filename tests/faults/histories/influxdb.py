@@ -13,7 +13,7 @@ from urllib.parse import urlencode
 
 from conftest import Fleet
 
-from dbfleet_lab.influx import PORT, Influx
+from dbfleet_lab.clients.influxdb_api import PORT, Influx
 from histories.host import Host
 from histories.model import ADMIN
 from histories.product import Observation, Product

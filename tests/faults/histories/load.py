@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from threading import Event, Thread
 
-from dbfleet_lab.couch_load import FAILED
+from dbfleet_lab.clients.couch_load import FAILED
 from histories.product import Product
 
 

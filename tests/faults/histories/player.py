@@ -16,7 +16,7 @@ from typing import Any
 from conftest import Run, packages
 from test_resume import wait_for_workers
 
-from dbfleet_lab.couch_load import FAILED
+from dbfleet_lab.clients.couch_load import FAILED
 from histories.interruption import Interruption
 from histories.load import load
 from histories.product import Product

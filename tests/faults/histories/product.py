@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 from conftest import Fleet
 
-from dbfleet_lab import genuine
+from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
 from histories.host import Host
 from histories.model import Model
@@ -43,7 +43,7 @@ class Product(ABC):
     def chain(cls) -> Sequence[str]:
         """Return the vendor's versions that can be upgraded in place, or else the lab's."""
         major = cls.lab_versions[0].partition(".")[0]
-        supplied = [one for one in genuine.versions(cls.name) if one.startswith(f"{major}.")]
+        supplied = [one for one in vendor_packages.versions(cls.name) if one.startswith(f"{major}.")]
         return supplied if len(supplied) > 1 else cls.lab_versions
 
     @abstractmethod

@@ -12,14 +12,18 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from dbfleet_lab import artifacts, check, host, packages, production, record, server
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.fleet import Fleets
-from dbfleet_lab.images import IMAGES
-from dbfleet_lab.node import BARE, NODATA, PRODUCTION, RECORDED, SMALL
-from dbfleet_lab.podman import LABEL, Podman
-from dbfleet_lab.product import FleetSpec
-from dbfleet_lab.products import DATABASES
+from dbfleet_lab.checks import runner
+from dbfleet_lab.containers import artifacts, host, package_server
+from dbfleet_lab.containers.fleet import Fleets
+from dbfleet_lab.containers.images import IMAGES
+from dbfleet_lab.containers.node import BARE, NODATA, PRODUCTION, RECORDED, SMALL
+from dbfleet_lab.containers.podman import LABEL, Podman
+from dbfleet_lab.datasets import production
+from dbfleet_lab.packaging import packages
+from dbfleet_lab.provisioning.interface import FleetSpec
+from dbfleet_lab.provisioning.registry import DATABASES
+from dbfleet_lab.recording import launcher
 from dbfleet_lab.shell import LabError
 
 CACHE = Cache.of_user()
@@ -59,7 +63,7 @@ def _packages(options: argparse.Namespace) -> None:
 
 def _serve(_options: argparse.Namespace) -> None:
     artifacts.build(CACHE, PODMAN)
-    print(server.serve(CACHE, PODMAN))
+    print(package_server.serve(CACHE, PODMAN))
 
 
 def _up(options: argparse.Namespace) -> None:
@@ -115,11 +119,11 @@ def _data(options: argparse.Namespace) -> None:
 
 def _check(_options: argparse.Namespace) -> None:
     artifacts.build(CACHE, PODMAN)
-    check.check(FLEETS)
+    runner.check(FLEETS)
 
 
 def _record(options: argparse.Namespace) -> None:
-    record.record(options.packages)
+    launcher.record(options.packages)
 
 
 def _clean(_options: argparse.Namespace) -> None:

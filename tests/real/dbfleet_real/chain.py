@@ -16,15 +16,17 @@ import common
 import user
 from common import ToolError
 
-from dbfleet_lab import genuine, influxdb, production
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.fleet import Fleets
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.node import PRODUCTION, Node
-from dbfleet_lab.podman import Podman
-from dbfleet_lab.product import in_parallel
-from dbfleet_lab.production_clients import KINDS, Clients
-from dbfleet_lab.production_model import Model
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.production_clients import KINDS, Clients
+from dbfleet_lab.containers.fleet import Fleets
+from dbfleet_lab.containers.node import PRODUCTION, Node
+from dbfleet_lab.containers.podman import Podman
+from dbfleet_lab.datasets import production
+from dbfleet_lab.datasets.production_model import Model
+from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.provisioning import influxdb
+from dbfleet_lab.provisioning.interface import in_parallel
 from dbfleet_lab.shell import LabError
 from dbfleet_real.fleet import LAB, LOGS
 from dbfleet_real.matrix import chain_packages
@@ -94,7 +96,7 @@ class Chain:
 
     def __init__(self, installation: user.Installation, versions: Sequence[str]) -> None:
         self.installation = installation
-        self.packages = chain_packages(genuine.packages(), versions)
+        self.packages = chain_packages(vendor_packages.packages(), versions)
         self.name = f"chain-{common.WORK.name}"
         self.directory = common.empty_directory("chain")
         self.inventory = self.directory / "inventory.yml"

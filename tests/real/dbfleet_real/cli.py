@@ -12,9 +12,9 @@ import common
 import user
 from common import ToolError
 
-from dbfleet_lab import genuine
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.podman import Podman
+from dbfleet_lab.containers.podman import Podman
+from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import LabError
 from dbfleet_real.chain import run_chain
 from dbfleet_real.fleet import PASSED, Fleet
@@ -61,11 +61,11 @@ def sample() -> None:
 def selected_upgrades() -> list[Upgrade]:
     """Return the selected upgrades: each version to the next, unless versions are given or ALL is set."""
     try:
-        packages = genuine.packages()
+        packages = vendor_packages.packages()
     except LabError as error:
         raise ToolError(str(error)) from error
     if not packages:
-        raise ToolError(f"no packages: set their directory, for example {genuine.VARIABLE}=/srv/packages")
+        raise ToolError(f"no packages: set their directory, for example {vendor_packages.VARIABLE}=/srv/packages")
     there = list(possible(packages))
     releases = [package.version for package in packages]
     starts, targets = common.chosen("FROM", releases), common.chosen("TO", releases)

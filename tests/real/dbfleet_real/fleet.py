@@ -16,10 +16,10 @@ from typing import Any
 import common
 from common import ToolError
 
-from dbfleet_lab.clients import Prober
-from dbfleet_lab.fleet import Fleets
-from dbfleet_lab.node import Node
-from dbfleet_lab.podman import Podman
+from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.containers.fleet import Fleets
+from dbfleet_lab.containers.node import Node
+from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.shell import LabError, wait_until
 from dbfleet_real.comparison import losses
 from dbfleet_real.matrix import Upgrade

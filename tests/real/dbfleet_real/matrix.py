@@ -11,8 +11,8 @@ from itertools import combinations, pairwise
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import resolve
 from dbfleet_lab import influxdb_0_11
-from dbfleet_lab.genuine import VendorPackage
-from dbfleet_lab.node import RECORDED, SMALL
+from dbfleet_lab.containers.node import RECORDED, SMALL
+from dbfleet_lab.packaging.vendor_packages import VendorPackage
 from dbfleet_lab.shell import LabError
 
 PRODUCTS = {"influxdb": "influxdb", "influxdb-data": "influxdb_cluster", "couchdb": "couchdb"}

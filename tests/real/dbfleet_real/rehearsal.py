@@ -18,9 +18,9 @@ from typing import Any
 
 import user
 
-from dbfleet_lab import genuine
-from dbfleet_lab.genuine import VendorPackage
-from dbfleet_lab.product import in_parallel
+from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.packaging.vendor_packages import VendorPackage
+from dbfleet_lab.provisioning.interface import in_parallel
 from dbfleet_real.fleet import PASSED, Fleet
 from dbfleet_real.servers import Server
 
@@ -145,7 +145,7 @@ def package(target: VendorPackage) -> str:
     """Return the package setting. The inventory selects a separate package for meta nodes."""
     if target.package != "influxdb-data":
         return str(target.file)
-    files = {one.package: str(one.file) for one in genuine.packages() if one.version == target.version}
+    files = {one.package: str(one.file) for one in vendor_packages.packages() if one.version == target.version}
     return f"{{{{ {files}[influxdb_enterprise_package] }}}}"
 
 

@@ -10,15 +10,15 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from dbfleet_lab import couch, influx
-from dbfleet_lab.clients import Writer
-from dbfleet_lab.couch import Couch
-from dbfleet_lab.couch_fixture import ADMIN
-from dbfleet_lab.couch_load import Load
-from dbfleet_lab.influx import Influx
-from dbfleet_lab.influxdb_legacy_clients import LegacyWriter
-from dbfleet_lab.influxdb_legacy_fixture import LegacyInflux
-from dbfleet_lab.node import Node
+from dbfleet_lab.clients import couchdb_api, influxdb_api
+from dbfleet_lab.clients.couch_load import Load
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter
+from dbfleet_lab.clients.influxdb_load import Writer
+from dbfleet_lab.containers.node import Node
+from dbfleet_lab.datasets.couch_fixture import ADMIN
+from dbfleet_lab.datasets.influxdb_legacy_fixture import LegacyInflux
 
 OWN = "rehearsal"
 """The client's own database."""
@@ -42,7 +42,7 @@ class Server:
     """Writes for the duration of the block."""
     service: str = "influxdb"
     """The name of the service and its user."""
-    port: int = influx.PORT
+    port: int = influxdb_api.PORT
     ping: tuple[str, int] = ("/ping", 204)
     """The path and expected status of the health check."""
     accept: Sequence[str] = ()
@@ -137,7 +137,7 @@ SERVERS = {
         holdings="shared/holdings.py",
         client=_couchdb,
         service="couchdb",
-        port=couch.PORT,
+        port=couchdb_api.PORT,
         ping=("/_up", 200),
     ),
 }

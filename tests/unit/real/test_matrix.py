@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from dbfleet_real.matrix import Setting, Upgrade, chain_packages, chosen, neighbours, possible
 
-from dbfleet_lab.genuine import VendorPackage, choose
+from dbfleet_lab.packaging.vendor_packages import VendorPackage, choose
 from dbfleet_lab.shell import LabError
 
 FILES = {

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Files that released code wrote still work. tests/engine/test_released.py covers InfluxDB 1.x fingerprints and snapshots."""
+"""Files that released code wrote still work. tests/integration/test_released.py covers InfluxDB 1.x fingerprints and snapshots."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.f
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "lab", "influxdb_legacy"))
+sys.path.insert(0, os.path.join(HERE, "..", "..", "..", "lab", "simulators", "influxdb_legacy"))
 
 from influxdb_sim.api import Api  # noqa: E402 (found by the line above)
 from influxdb_sim.config import Config  # noqa: E402

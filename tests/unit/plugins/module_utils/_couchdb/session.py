@@ -64,7 +64,7 @@ def ask(places, wait):
 
 
 def _compare(server, target):
-    """Compare the documents of two databases. Properties and views are not in the recordings; tests/engine covers them."""
+    """Compare the documents of two databases. Properties and views are not in the recordings; tests/integration covers them."""
     directory = tempfile.mkdtemp()
     try:
         sides = [

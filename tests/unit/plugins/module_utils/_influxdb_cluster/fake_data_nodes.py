@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Data nodes for unit tests. Real replicas are compared in tests/engine/test_replicas.py."""
+"""Data nodes for unit tests. Real replicas are compared in tests/integration/test_replicas.py."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decisions of the CouchDB migration that real servers cannot trigger. The others are in tests/engine/couchdb."""
+"""Decisions of the CouchDB migration that real servers cannot trigger. The others are in tests/integration/couchdb."""
 
 from __future__ import annotations
 

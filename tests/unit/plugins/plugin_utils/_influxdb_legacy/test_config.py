@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._influxdb_legacy.c
     settings,
 )
 
-PACKAGES = Path(__file__).parents[4] / "lab" / "influxdb_legacy" / "package"
+PACKAGES = Path(__file__).parents[4] / "lab" / "simulators" / "influxdb_legacy" / "package"
 SHARED = "/opt/influxdb/shared"
 
 PACKAGED = {

@@ -1,0 +1,205 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The service comparison against real CouchDB: what it predicts, what it finds, and what it leaves to operators and clients."""
+
+from __future__ import annotations
+
+import getpass
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import logins, paging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import CouchdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cloudant.db.health import of_cluster
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from dbfleet_lab.cache import Cache
+from dbfleet_lab.couch_binaries import NEW, OLD, fetch
+from dbfleet_lab.loopback import processes
+from dbfleet_lab.shell import wait_until
+
+CONFIG = "/_node/_local/_config"
+IN_MEMORY = {"X-Couch-Persist": "false"}
+
+
+class Observer(CouchdbObserver):
+    helpers = ()  # the epmd processes of other tests come and go
+    patience = 0
+
+
+class Service:
+    def __init__(self, server, backup):
+        self.server = server
+        self.params = dict.fromkeys(node_service.ARGUMENTS) | {
+            "service": "none",
+            "program": "beam.smp",
+            "config": str(server.directory),
+            "url": server.url + "/",
+            "username": server.user,
+            "password": server.password,
+            "timeout": 30,
+            "backup_dir": str(backup),
+            "announced": [],
+            "accept": [],
+        }
+
+    def predict(self, version, defaults=None):
+        target = {"version": version, "defaults": defaults, "package": None}
+        result = baseline.predict(Observer, self.params | {"target": target}, False)
+        self.params["announced"] = result["announced"]
+        return messages(result)
+
+    def record(self):
+        baseline.record(Observer, self.params, False)
+
+    def compare(self):
+        result = baseline.compare(Observer, self.params, False)
+        assert result["not_compared"] == []
+        return messages(result)
+
+
+def messages(result):
+    return {one["id"]: one["message"] for one in result["findings"]}
+
+
+def default_ini(version):
+    return (fetch(Cache.of_user(), version) / "couchdb/etc/default.ini").read_text()
+
+
+def replicate(server, name, password=None, **more):
+    url = server.url.replace("//", f"//{server.user}:{password or server.password}@")
+    job = {"source": f"{url}/shop", "target": f"{url}/{name}", "create_target": True, "continuous": True, **more}
+    return server.put(f"/_replicator/{name}", job)
+
+
+def test_an_upgrade_differs_only_as_predicted_while_operators_and_clients_work(start_couchdb, tmp_path):
+    server = start_couchdb(OLD)
+    service = Service(server, tmp_path)
+    server.put("/shop")
+    replicate(server, "stays")
+    revision = replicate(server, "goes")["rev"]
+    assert set(service.predict(NEW, default_ini(NEW))) <= {"defaults-differ"}
+    service.record()
+    server.put(f"{CONFIG}/chttpd/require_valid_user", "true")
+    server.put(f"{CONFIG}/admins/second", "password")
+    server.delete(f"/_replicator/goes?rev={revision}")
+    server.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
+    server.start(NEW)
+    assert service.compare() == {}
+    server.put(f"{CONFIG}/couchdb/maintenance_mode", "false")
+    server.put(f"{CONFIG}/couchdb/max_document_size", "5000", headers=IN_MEMORY)
+    replicate(server, "comes")
+    assert service.compare() == {}
+
+
+def test_what_a_restart_undoes_is_predicted(new, tmp_path):
+    new.put("/shop")
+    url = new.url.replace("//", f"//{new.user}:{new.password}@")
+    job = {"source": f"{url}/shop", "target": f"{url}/copy", "create_target": True, "continuous": True}
+    new.post("/_replicate", job)
+    new.put(f"{CONFIG}/chttpd/require_valid_user", "true", headers=IN_MEMORY)
+    new.put(f"{CONFIG}/jwt_keys/hmac:_default", "c2VjcmV0", headers=IN_MEMORY)
+    try:
+        found = Service(new, tmp_path).predict(NEW)
+    finally:
+        new.post("/_replicate", job | {"cancel": True})
+    assert "GET / without credentials: refused -> allowed" in found["access-anonymous"]
+    assert "[chttpd] require_valid_user: true -> false" in found["service-changed"]
+    assert "ends with a restart" in found["jobs-stopped"]
+    assert "c2VjcmV0" not in str(found) and new.password not in str(found)
+
+
+def test_changed_defaults_are_named_where_they_apply(new, tmp_path):
+    later = default_ini(NEW).replace(";max_dbs_open = 500", ";max_dbs_open = 7")
+    named = Service(new, tmp_path).predict("3.5.2", later)
+    assert list(named) == ["defaults-differ"]
+    assert named["defaults-differ"].endswith(
+        ": [chttpd_auth_lockout] mode: off -> enforce; [couchdb] max_dbs_open: 500 -> 7"
+    )
+    handlers = "{chttpd_auth, jwt_authentication_handler}, {chttpd_auth, default_authentication_handler}"
+    new.put(f"{CONFIG}/chttpd/authentication_handlers", handlers)
+    new.put(f"{CONFIG}/couchdb/max_dbs_open", "500")
+    named = Service(new, tmp_path).predict("3.5.2", later)["defaults-differ"]
+    assert '[jwt_auth] required_claims: "" -> exp' in named and "max_dbs_open" not in named
+
+
+def test_ports_and_keys_that_only_a_restart_reads_are_predicted(start_couchdb, tmp_path):
+    server, key = start_couchdb(NEW), tmp_path / "key.pem"
+    service, (secure, metrics) = Service(server, tmp_path), processes.ports(2)
+    shutil.copy(Path(__file__).parents[2] / "fixtures/ready/server.pem", key)
+    tls = {"enable": "true", "port": secure, "cert_file": key, "key_file": key}
+    server.configure({"ssl": tls, "prometheus": {"additional_port": "true", "port": metrics}})
+    server.start()
+    assert service.predict(NEW) == {}
+    service.record()
+
+    server.put(f"{CONFIG}/prometheus/bind_address", "0.0.0.0")
+    assert f"TCP port {metrics}: 127.0.0.1 -> 0.0.0.0" in service.predict(NEW)["access-network"]
+    server.put(f"{CONFIG}/prometheus/bind_address", "127.0.0.1")
+
+    key.unlink()
+    assert (
+        f"on -> handshake fails: the user {getpass.getuser()} cannot read {key}"
+        in service.predict(NEW)["service-changed"]
+    )
+    server.start()
+    assert f"TLS on TCP port {secure}: on -> handshake fails" in service.compare()["service-changed"]
+
+
+def test_hashes_that_the_old_version_cannot_check_are_named(new, tmp_path):
+    hashed = {
+        "type": "user",
+        "roles": [],
+        "password_scheme": "pbkdf2",
+        "derived_key": "00",
+        "salt": "s",
+        "iterations": 10,
+    }
+    for name, function in (("ann", "sha"), ("b&ö", "sha256"), ("cy", "sha512")):
+        new.post("/_users", {"_id": f"org.couchdb.user:{name}", "name": name, "pbkdf2_prf": function, **hashed})
+    new.post("/_users", {"_id": "org.couchdb.user:di", "name": "di", **hashed, "password_scheme": "simple+pbkdf2"})
+    client = Observer(Service(new, tmp_path).params, {}).client
+    assert list(paging.documents(client, "_users", 1)) == list(paging.documents(client, "_users"))
+    assert sorted(logins.of_users(client, "_users", (3, 3))) == ["b&ö", "cy", "di"]
+    assert logins.of_users(client, "_users", (3, 4)) == {"di": "hashed with simple+pbkdf2, which needs CouchDB 3.5"}
+    assert [logins.reads_fewer(version, (3, 5, 2)) for version in ((3, 4, 3), (3, 5, 0))] == [True, False]
+    assert logins.of_users(client, "missing", (3, 3)) == {}
+    administrators = {("admins", "a"): "-pbkdf2:sha-0,s,1", ("admins", "b"): "-pbkdf2:sha256-0,s,1"}
+    assert list(logins.of_administrators(administrators, (3, 3))) == ["b"]
+
+
+@pytest.mark.extra
+def test_differences_that_nobody_made_are_found(start_couchdb, tmp_path):
+    server = start_couchdb(NEW)
+    service = Service(server, tmp_path)
+    server.put("/shop")
+    server.put(f"{CONFIG}/chttpd/require_valid_user", "true", headers=IN_MEMORY)
+    replicate(server, "copy")
+    service.record()
+    vm_args = server.directory / "vm.args"
+    vm_args.write_text(vm_args.read_text() + "-kernel inet_dist_listen_min 1025\n")
+    os.utime(vm_args, (0, 0))  # as a package installs it
+    server.put(f"{CONFIG}/chttpd_auth/timeout", "9")  # an edit excuses only what it can cause
+    server.password = "changed"
+    server.configure({"admins": {server.user: server.password}})
+    service.params["password"] = server.password
+    server.start()
+    wait_until("the job crashes", lambda: server.get("/_scheduler/docs/_replicator/copy")["state"] == "crashing")
+    found = service.compare()
+    assert sorted(found) == ["access-anonymous", "jobs-stopped", "service-changed"]
+    assert "vm.args -kernel inet_dist_listen_min" in found["service-changed"]
+    assert "_replicator/copy: runs -> crashes: unauthorized" in found["jobs-stopped"]
+
+
+def test_a_single_node_in_maintenance_mode_is_excused_only_while_it_resumes(new):
+    new.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
+    arguments = {"nodes": [{"host": "127.0.0.1"}], "port": new.port, "username": new.user, "password": new.password}
+    cluster = execute(cloudant_cluster_info, arguments, False)
+    assert [one["id"] for one in of_cluster(cluster)] == ["in-maintenance", "database-unreadable"]
+    assert of_cluster(cluster, [new.name]) == []

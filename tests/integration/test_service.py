@@ -1,0 +1,232 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The service comparison on a real influxd: faults of a restart are named, and the work of operators and clients is not."""
+
+import os
+import shutil
+import time
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import cluster_observer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
+from dbfleet_lab.loopback import processes
+
+ADMIN = ("admin", "admin-password")
+QUERY = 'CREATE CONTINUOUS QUERY "hourly" ON "db" BEGIN SELECT mean("v") INTO "{0}" FROM "cpu" GROUP BY time(1h) END'
+
+
+class Service:
+    """Calls node_service's states for a server."""
+
+    def __init__(self, server, directory):
+        self.server, self.directory, self.observer = server, directory, InfluxdbObserver
+
+    def call(self, state, **options):
+        params = {
+            "service": "dbfleet-none",
+            "program": str(self.server.binary),
+            "config": str(self.server.config_file),
+            "url": self.server.url,
+            "certificate": None,
+            "username": ADMIN[0],
+            "password": ADMIN[1],
+            "timeout": 30,
+            "backup_dir": str(self.directory),
+            "target": None,
+            "announced": [],
+            "accept": [],
+        }
+        return STATES[state](self.observer, {**params, **options}, False)
+
+    def predict(self, old="", new="", version="1.8.10", **options):
+        """Predict a restart with one replacement in the configuration."""
+        staged = self.directory / "staged.conf"
+        staged.write_text(self.server.config_file.read_text().replace(old, new))
+        return self.call("predicted", target={"version": version, "package": None, "config": str(staged)}, **options)
+
+    def restart(self, by_operator=False, **sections):
+        """Restart with other settings. A file that a swap restores keeps its earlier mtime."""
+        for section, values in sections.items():
+            self.server.config.setdefault(section, {}).update(values)
+        self.server.restart()
+        if not by_operator:
+            os.utime(self.server.config_file, (1, 1))
+
+
+@pytest.fixture
+def service(start_server, tmp_path, monkeypatch):
+    monkeypatch.setattr(InfluxdbObserver, "patience", 1.0)
+    server = start_server({"http": {"auth-enabled": True, "shared-secret": "first-secret"}}, credentials=ADMIN)
+    server.query(f"CREATE USER {ADMIN[0]} WITH PASSWORD '{ADMIN[1]}' WITH ALL PRIVILEGES")
+    server.query("CREATE DATABASE db")
+    server.query(QUERY.format("rollup"))
+    server.query("""CREATE SUBSCRIPTION "feed" ON "db"."autogen" DESTINATIONS ALL 'udp://127.0.0.1:9'""")
+    server.restart()
+    (tmp_path / "backup" / "change").mkdir(parents=True)
+    return Service(server, tmp_path / "backup" / "change")
+
+
+def ids(result):
+    return [one["id"] for one in result["findings"]]
+
+
+def test_a_plain_restart_changes_nothing(service):
+    assert service.predict() == {"changed": False, "findings": [], "announced": []}
+    service.call("recorded")
+    service.restart()
+    result = service.call("compared")
+    assert result["compared"] == ["settings", "listeners", "tls", "anonymous", "administrators", "jobs"]
+    assert (result["changes"], result["not_compared"], result["objection"]) == ([], [], "")
+
+
+def test_lost_authentication_is_predicted_and_needs_acceptance_by_name(service):
+    predicted = service.predict("auth-enabled = true", "")
+    assert ids(predicted) == ["access-anonymous", "service-changed"]
+    service.call("recorded", announced=predicted["announced"])
+    service.restart(http={"auth-enabled": False})
+
+    result = service.call("compared", accept=["service-changed"])
+    assert ids(result) == ["access-anonymous"]
+    assert "querying without credentials: refused -> allowed" in result["objection"]
+    assert service.call("compared", accept="access-anonymous")["objection"] == ""
+
+
+@pytest.mark.parametrize("observer", [cluster_observer.DataNodeObserver, cluster_observer.MetaNodeObserver])
+def test_lost_authentication_is_predicted_for_the_nodes_of_a_cluster(service, observer):
+    service.observer = observer
+    assert service.predict()["findings"] == []
+    assert "[http] auth-enabled: true -> false" in service.predict("auth-enabled = true", "")["findings"][-1]["message"]
+
+
+def test_a_changed_secret_is_named_and_not_shown(service):
+    predicted = service.predict("first-secret", "second-secret")
+    service.call("recorded")
+    service.restart(http={"shared-secret": "second-secret"})
+    result = service.call("compared")
+    assert "[http] shared-secret: *** -> ***" in result["objection"]
+    assert "first-secret" not in f"{predicted}{result}{(service.directory / 'service.json').read_text()}"
+    assert "second-secret" not in f"{predicted}{result}"
+
+
+def test_a_lost_variable_closes_an_input(service, monkeypatch):
+    [port] = processes.ports(1)
+    with monkeypatch.context() as patch:
+        patch.setenv("INFLUXDB_GRAPHITE_0_ENABLED", "true")
+        patch.setenv("INFLUXDB_GRAPHITE_0_BIND_ADDRESS", f"127.0.0.1:{port}")
+        service.restart()
+    service.call("recorded")
+    service.restart()
+    objection = service.call("compared")["objection"]
+    assert f"TCP port {port}: 127.0.0.1 -> closed" in objection
+    assert "[[graphite]] 1: enabled: true -> not in effect" in objection
+
+
+def test_changes_by_operators_and_clients_are_notes(service):
+    service.call("recorded")
+    service.server.query("CREATE USER second WITH PASSWORD 'p' WITH ALL PRIVILEGES")
+    service.server.query('DROP CONTINUOUS QUERY "hourly" ON "db"')
+    service.restart(by_operator=True, http={"max-row-limit": 5})
+    result = service.call("compared")
+    assert result["objection"] == ""
+    assert [(one["kind"], one["status"]) for one in result["changes"]] == [
+        ("settings", "edited"),
+        ("administrators", "edited"),
+        ("jobs", "edited"),
+    ]
+
+
+def test_an_edit_while_the_node_waits_for_its_wave_takes_effect_with_the_restart(service):
+    (service.directory.parents[1] / "lock").touch()
+    time.sleep(1.1)  # a process's start time has a resolution of one second
+    config = service.server.config_file
+    config.write_text(config.read_text().replace("[http]", "[http]\npprof-enabled = false"))
+    service.call("recorded")
+    service.restart(http={"pprof-enabled": False})
+    assert [(one["kind"], one["status"]) for one in service.call("compared")["changes"]] == [("anonymous", "edited")]
+
+
+def test_restored_metadata_brings_back_an_administrator(service):
+    server, copy = service.server, service.directory / "meta.db"
+    server.query("CREATE USER former WITH PASSWORD 'p' WITH ALL PRIVILEGES")
+    shutil.copy(server.meta_dir / "meta.db", copy)
+    server.query("DROP USER former")
+    service.call("recorded")
+    server.stop()
+    shutil.copy(copy, server.meta_dir / "meta.db")
+    server.start()
+    assert ids(service.call("compared")) == ["access-administrators"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "state"),
+    [(b".rollup ", b".select ", "does not parse: found SELECT"), (b"mean(v)", b"mode(1)", "fails: ")],
+)
+def test_a_continuous_query_that_stops(service, old, new, state):
+    """The stored text is changed, as if a word had become a keyword or a function stricter."""
+    server, path = service.server, service.server.meta_dir / "meta.db"
+    service.call("recorded")
+    server.stop()
+    path.write_bytes(path.read_bytes().replace(old, new))
+    server.start()
+    result = service.call("compared")
+    assert ids(result) == ["jobs-stopped"]
+    assert f'continuous query "hourly" on "db": runs -> {state}' in result["objection"]
+
+
+def test_the_baseline_of_an_unverified_restart_is_kept(service):
+    service.call("recorded")
+    (service.directory / "swap").mkdir()
+    (service.directory / "swap" / "before.json").write_text("{}")
+    service.restart(subscriber={"enabled": False})
+    service.call("recorded")
+    assert 'subscription "feed" on "db"."autogen": runs -> not started' in service.call("compared")["objection"]
+
+    assert service.call("compared", accept=["jobs-stopped", "service-changed"])["objection"] == ""
+    service.call("recorded")
+    assert service.call("compared")["changes"] == []
+
+
+def test_an_edit_after_an_unverified_restart_stays_an_edit_once_it_is_staged(service):
+    service.call("recorded")
+    (service.directory / "swap").mkdir()
+    (service.directory / "swap" / "before.json").write_text("{}")
+    service.restart(by_operator=True, http={"max-row-limit": 5})
+    service.call("recorded", target={"config": str(service.server.config_file)})
+    assert [one["status"] for one in service.call("compared")["changes"]] == ["edited"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "state"),
+    [(".rollup ", ".select ", "does not parse: found SELECT"), ("mean(", "newer(", "fails: undefined function")],
+)
+def test_the_target_binary_is_asked_whether_it_runs_the_continuous_queries(service, monkeypatch, old, new, state):
+    observe = InfluxdbObserver.observe
+
+    def as_the_target_sees_it(observer):
+        found = observe(observer)
+        return {**found, "queries": {name: text.replace(old, new) for name, text in found["queries"].items()}}
+
+    monkeypatch.setattr(InfluxdbObserver, "observe", as_the_target_sees_it)
+    [finding] = service.predict()["findings"]
+    assert (finding["id"], finding["severity"]) == ("jobs-stopped", "blocker")
+    assert f'"hourly" on "db": runs -> {state}' in finding["message"]
+
+
+def test_write_limits_that_the_target_ignores_are_a_blocker(service, monkeypatch):
+    """The server's answers are those of 1.12."""
+    query, create = Api.query, Api.__init__
+
+    def with_limit(api, text, database=None):
+        extra = {"futureWriteLimit": "1h0m0s", "pastWriteLimit": "0s"} if text.endswith('POLICIES ON "db"') else {}
+        return [{**row, **extra} for row in query(api, text, database)]
+
+    monkeypatch.setattr(Api, "query", with_limit)
+    monkeypatch.setattr(Api, "__init__", lambda api, params: create(api, params) or setattr(api, "version", [1, 12]))
+    [finding] = service.predict()["findings"]
+    assert finding["message"].endswith('policy "autogen" on "db": future_write_limit: 1h0m0s -> not in effect')
+    assert service.predict(version="1.12.4")["findings"] == []

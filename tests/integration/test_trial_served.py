@@ -1,0 +1,176 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The trial finds what only the live server knows, and nothing on a healthy one, whatever its clients do."""
+
+from __future__ import annotations
+
+import getpass
+import itertools
+import re
+import shutil
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+
+import pytest
+from trial import Trial, close_segment
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import census
+from dbfleet_lab.clients.production_clients import Clients
+from dbfleet_lab.shell import LabError
+
+extra = pytest.mark.extra
+
+
+@pytest.fixture
+def served(server, tmp_path):
+    """A function that runs the trial of an upgrade and returns its comparison."""
+    trial, numbers = Trial(server, tmp_path / "state"), itertools.count()
+
+    def run(**options):
+        result = trial.run(
+            verify_files=False, replace=True, user=getpass.getuser(), run_id=str(next(numbers)), **options
+        )
+        assert result["problem"] == ""
+        return result["served"]
+
+    server.query("CREATE DATABASE db")
+    yield run
+    trial.call(state="absent")
+
+
+@contextmanager
+def repeating(*steps):
+    stop = threading.Event()
+
+    def repeat(step):
+        for number in itertools.takewhile(lambda _: not stop.is_set(), itertools.count()):
+            with suppress(LabError, FileNotFoundError):
+                step(number)
+
+    with ThreadPoolExecutor(len(steps)) as pool:
+        running = [pool.submit(repeat, step) for step in steps]
+        try:
+            yield
+        finally:
+            stop.set()
+        for one in running:
+            one.result()
+
+
+def forget(server, lines):
+    """Write lines, and take them out of the WAL again, so that only the server's memory has them."""
+    segment = max(server.wal_dir.glob("db/*/*/*.wal"))
+    before = segment.read_bytes()
+    server.write("db", lines)
+    segment.unlink()
+    segment.write_bytes(before)
+
+
+def test_points_in_memory_only_are_lost_although_clients_append_to_their_series(server, served):
+    now = time.time_ns()
+    server.write("db", [f"m,host=a v=1 {now - 2 * 10**10 - moment}" for moment in range(3)])
+    closed = close_segment(server, now)
+    server.write("db", [f"m,host=a v=1 {now - 10**10 - moment}" for moment in range(1000)])
+    closed.unlink()
+    with repeating(lambda _: server.write("db", f"m,host=a v=1 {time.time_ns()}")):
+        record = served()
+    assert re.search(r'measurement "m": 3 of \d+ values are missing, .* "m,host=a"', record["differences"][1])
+    assert record["lost_shards"] == ["db/autogen/1"]
+
+
+@extra
+def test_a_backup_saves_the_points_in_memory(server, served):
+    server.write("db", "m v=1 1")
+    forget(server, "m v=1 2")
+    assert "1 of 2 values are missing" in served()["differences"][0]
+    assert served(exclude=["db/autogen/1"])["differences"] == []
+    server.flush()
+    assert served()["differences"] == []
+
+
+@extra
+def test_a_forgotten_overwrite_is_a_loss(server, served):
+    server.write("db", "m v=1 1")
+    forget(server, "m v=2 1")
+    assert "values have changed" in served()["differences"][0]
+
+
+@pytest.mark.parametrize("linked", ["db/autogen", pytest.param("db", marks=extra)])
+def test_a_link_that_a_restart_ignores_is_a_loss(server, served, linked):
+    server.write("db", [f"m,n={number} v=1 1" for number in range(5)])
+    shutil.move(server.data_dir / linked, server.directory / "disk")
+    (server.data_dir / linked).symlink_to(server.directory / "disk")
+    assert "5 of 5 values are missing" in served()["differences"][0]
+
+
+@extra
+@pytest.mark.parametrize("index", ["tsi1"])
+@pytest.mark.parametrize("level", ["points", "series"])
+def test_series_that_only_the_index_in_memory_has_are_lost(server, served, level):
+    server.write("db", [f"m,n={number} v=1 1" for number in range(650)])
+    server.flush()
+    for log in server.data_dir.glob("db/*/*/index/*/*.tsl"):
+        log.write_bytes(b"")
+    assert ": 650 of 650 " in served(level=level)["differences"][0]
+
+
+@extra
+def test_metadata_in_memory_only_is_lost(server, served):
+    saved = (server.meta_dir / "meta.db").read_bytes()
+    server.query("CREATE DATABASE later")
+    (server.meta_dir / "meta.db").write_bytes(saved)
+    assert 'Database "later" is gone' in served(level="metadata")["differences"]
+
+
+@pytest.mark.parametrize("index", [pytest.param("inmem", marks=extra), "tsi1"])
+@pytest.mark.parametrize("limit", ["server", pytest.param("memory", marks=extra)])
+def test_large_queries_are_split_without_naming_series(server, served, limit, monkeypatch):
+    if limit == "server":
+        server.config["coordinator"] = {"max-select-series": 50, "max-concurrent-queries": 1}
+    else:
+        monkeypatch.setattr(census, "KEYS_PER_QUERY", 100)
+        monkeypatch.setattr(census, "SMALL_INDEX", 0)
+    server.config["data"]["query-log-enabled"] = True
+    server.restart()
+    tags = [f",id={'x' * 64}{number}" for number in range(300)] + [f",ü=/{chr(code)}]" for code in range(192, 292)]
+    server.write("db", [f'm{tag} a=1,b="s" 1' for tag in (*tags, "")] + ["other a=true 1", "big a=1.7e308 1"])
+    server.flush()
+    server.write("db", "big a=1.7e308 2")
+    before = server.log_file.stat().st_size
+    record = served()
+    assert (record["differences"], record["skipped"], record["before"]["values"]) == ([], [], 805)
+    log = server.log_file.read_bytes()[before:]
+    assert log.count(b"GROUP BY") > 8
+    assert b"x" * 64 not in log
+
+
+@pytest.mark.parametrize("index", [pytest.param("inmem", marks=extra), "tsi1"])
+def test_a_healthy_server_passes_under_production_clients(server, model, served):
+    with Clients(server.client(), model, interval=0.01):
+        record = served()
+    assert (record["differences"], record["skipped"]) == ([], [])
+    assert record["before"]["values"] > 1700
+
+
+@extra
+def test_clients_that_drop_and_rewrite_the_same_data_cause_no_loss(server, served):
+    lines = [f"m,n={number} v=1 {moment}" for number in range(20) for moment in range(5)]
+
+    def rewrite(database, statement):
+        def step(_number):
+            server.query(statement, database)
+            server.query(f"CREATE DATABASE {database}")
+            server.write(database, lines)
+            time.sleep(0.02)
+
+        server.query(f"CREATE DATABASE {database}")
+        return step
+
+    steps = rewrite("a", "DROP DATABASE a"), rewrite("b", "DROP MEASUREMENT m"), rewrite("c", "DELETE WHERE time > 1")
+    with repeating(*steps, lambda number: server.write("db", f"m v={number % 2} 1"), lambda _: server.flush()):
+        for _attempt in range(3):
+            assert served()["differences"] == []

@@ -1,0 +1,57 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Ansible inventory of a fleet, as YAML."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from dbfleet_lab.containers import hardening
+from dbfleet_lab.containers.node import Node
+from dbfleet_lab.provisioning.interface import Fleet, Product
+
+SSH_OPTIONS = (
+    "ControlMaster=auto",
+    "ControlPersist=60s",
+    "StrictHostKeyChecking=no",
+    "UserKnownHostsFile=/dev/null",
+    "LogLevel=ERROR",
+)
+
+
+def render(fleet: Fleet, products: Sequence[Product], key: Path) -> str:
+    """Return the inventory's text. It is valid for one start of the fleet, because addresses change."""
+    common = {
+        "ansible_user": "root",
+        "ansible_ssh_private_key_file": str(key),
+        "ansible_ssh_args": " ".join(f"-o {option}" for option in SSH_OPTIONS),
+        # A new fleet may reuse an old one's addresses, and must not reuse its SSH connections.
+        "ansible_control_path_dir": str(fleet.folder / "cp"),
+        **(hardening.VARIABLES if fleet.spec.hardened else {}),
+    }
+    tree: dict[str, dict[str, dict[str, Any]]] = {}
+    for product in products:
+        group = tree.setdefault(product.group, {"hosts": {}, "vars": dict(common)})
+        group["hosts"].update(
+            {node.name: _access(node) | product.host_variables(fleet, node) for node in fleet.of(product)}
+        )
+        group["vars"].update(product.variables(fleet))
+    return "---\n" + "".join(f"{line}\n" for line in _yaml(tree))
+
+
+def _access(node: Node) -> dict[str, Any]:
+    return {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python}
+
+
+def _yaml(tree: Mapping[str, Any], indent: str = "") -> Iterator[str]:
+    """Yield mappings as YAML blocks and other values as JSON, which is valid YAML."""
+    for key, value in tree.items():
+        if isinstance(value, Mapping):
+            yield f"{indent}{key}:"
+            yield from _yaml(value, indent + "  ")
+        else:
+            yield f"{indent}{key}: {json.dumps(value)}"
