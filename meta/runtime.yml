@@ -7,6 +7,24 @@ plugin_routing:
   doc_fragments:
     influxdb_folders:
       redirect: dbfleet.upgrade.influxdb_directories
+  # Do not add action redirects for these: from ansible-core 2.19 on, the modules would lose their module_defaults.
+  modules:
+    cloudant_cluster_info: {action_plugin: dbfleet.upgrade.api}
+    cloudant_maintenance: {action_plugin: dbfleet.upgrade.api}
+    cloudant_node_info: {action_plugin: dbfleet.upgrade.api}
+    cloudant_security_sync: {action_plugin: dbfleet.upgrade.api}
+    couchdb_metadata: {action_plugin: dbfleet.upgrade.api}
+    couchdb_security: {action_plugin: dbfleet.upgrade.api}
+    haproxy_info: {action_plugin: dbfleet.upgrade.api}
+    haproxy_server: {action_plugin: dbfleet.upgrade.api}
+    http_info: {action_plugin: dbfleet.upgrade.api}
+    influxdb_cluster_info: {action_plugin: dbfleet.upgrade.api}
+    influxdb_cluster_member: {action_plugin: dbfleet.upgrade.api}
+    influxdb_cluster_shard: {action_plugin: dbfleet.upgrade.api}
+    influxdb_cluster_truncate: {action_plugin: dbfleet.upgrade.api}
+    influxdb_info: {action_plugin: dbfleet.upgrade.api}
+    influxdb_metadata: {action_plugin: dbfleet.upgrade.api}
+    influxdb_writers_info: {action_plugin: dbfleet.upgrade.api}
 
 # For module_defaults: group/dbfleet.upgrade.all.
 action_groups:
@@ -85,14 +103,14 @@ action_groups:
     - node_service
     - node_state_info
     - node_swap
-  # What all modules need that ask a server from 0.10 on, or the data nodes of a cluster.
+  # The modules that query InfluxDB 0.10 or later, or the data nodes of a cluster.
   influxdb:
     - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
     - influxdb_metadata
     - influxdb_writers_info
-  # What all modules need that ask a server of 0.7 or 0.8.
+  # The modules that query InfluxDB 0.7 or 0.8.
   influxdb_legacy:
     - influxdb_legacy_fingerprint
     - influxdb_legacy_info

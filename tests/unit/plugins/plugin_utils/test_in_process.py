@@ -23,7 +23,7 @@ Answer = dict[str, Any]
 API_ACTIONS = sorted(
     path.stem
     for path in Path(actions.__path__[0]).glob("*.py")
-    if any(base in path.read_text("utf-8") for base in ("ApiAction", "ProgressAction"))
+    if path.stem != "api" and any(base in path.read_text("utf-8") for base in ("ApiAction", "ProgressAction"))
 )
 
 

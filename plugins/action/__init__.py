@@ -1,0 +1,14 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Imports the API modules into the ansible-playbook process, so that its workers do not compile them for every task.
+
+Ansible imports an action before it forks only if the action has the task's name, but it always imports this package.
+"""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.action import api
+
+__all__ = ["api"]
