@@ -40,7 +40,7 @@ lint: ## ruff, mypy, yamllint, shellcheck, ansible-lint
 docs: ## generate docs/reference and CHANGELOG.md
 	@"$$($(PYTHON) tests/tools/venvs.py lint)/python" tests/tools/docs.py
 
-record-release: ## add a release to the compatibility tests (COMMIT=TAG)
+record-release: ## add a release to the changelog and the compatibility tests, and raise the version (COMMIT=TAG)
 	@"$$($(PYTHON) tests/tools/venvs.py units 3.11)/python" tests/tools/release.py $(COMMIT)
 
 docs-lint: ## plugin documentation, changelog fragments, generated files, links and names in the docs

@@ -3,10 +3,10 @@
 ---
 namespace: dbfleet
 name: upgrade
-version: 0.1.0
+version: 0.2.0
 readme: README.md
 authors:
-  - dbfleet contributors (https://github.com/dbfleet)
+  - dbfleet contributors
 description: Upgrades fleets of InfluxDB, Cloudant Local and Apache CouchDB, and verifies their data
 license:
   - GPL-3.0-or-later
@@ -18,10 +18,8 @@ tags:
   - linux
   - upgrade
 dependencies: {}
-repository: https://github.com/dbfleet/upgrade
-documentation: https://github.com/dbfleet/upgrade/blob/main/README.md
-homepage: https://github.com/dbfleet/upgrade
-issues: https://github.com/dbfleet/upgrade/issues
+# Galaxy requires this field, and the collection has no public repository. Set it before you publish.
+repository: https://example.invalid/dbfleet/upgrade
 build_ignore:
   - .ansible
   - .ansible-lint

@@ -45,10 +45,12 @@ options:
   workers:
     description: The most processes that read shards at a time, or V(0) for eight. Only idle cores get one.
     type: int
+    version_added: 0.2.0
     default: 0
   bandwidth:
     description: The most MB per second that all processes together read from TSM files. V(0) is no limit.
     type: float
+    version_added: 0.2.0
     default: 0
   reconnect_timeout:
     description: Seconds for which the controller retries after it has lost the connection to the node.
@@ -70,6 +72,7 @@ options:
       - A directory on the controller for the state of unfinished work, from which the same task continues after an interruption.
       - The state is used for 24 hours, for files that have not changed, and while the server has not been restarted.
     type: str
+    version_added: 0.2.0
   cluster:
     description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
     type: bool

@@ -74,6 +74,7 @@ options:
       - With V(auto), cold shards are sent as files where the target takes them, and are compared by checksum and by queries.
       - With V(values), a transfer sends values only, and a comparison reads every value.
     type: str
+    version_added: 0.2.0
     choices: [auto, values]
     default: auto
   backup_port:
@@ -81,9 +82,11 @@ options:
       - The port of the backup service (C(bind-address)) of a target that is a single server. Without it, that server gets no files.
       - The ports of InfluxDB Cluster are found by query.
     type: int
+    version_added: 0.2.0
   bandwidth:
     description: The most MB per second of files and uncompressed values that are sent, and of files that are read back. V(0) is no limit.
     type: float
+    version_added: 0.2.0
     default: 0
   accept:
     description:

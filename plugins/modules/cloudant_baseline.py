@@ -10,7 +10,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_baseline
-short_description: Record and compare the views and unreplicated shards of a CouchDB node
+short_description: (internal) Record and compare the views and unreplicated shards of a CouchDB node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

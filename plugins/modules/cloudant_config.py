@@ -9,8 +9,8 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_config
-short_description: Add and remove the settings that a CouchDB node needs during a version change
-version_added: 0.1.0
+short_description: (internal) Add and remove the settings that a CouchDB node needs during a version change
+version_added: 0.2.0
 author:
   - dbfleet contributors (@dbfleet)
 description:

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_config_info
-short_description: Read the configuration files of a node of Apache CouchDB or Cloudant Local
+short_description: (internal) Read the configuration files of a node of Apache CouchDB or Cloudant Local
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

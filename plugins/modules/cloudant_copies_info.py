@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_copies_info
-short_description: Read the shard replicas of a Cloudant Local or Apache CouchDB node
+short_description: (internal) Read the shard replicas of a Cloudant Local or Apache CouchDB node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

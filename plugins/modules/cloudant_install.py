@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_install
-short_description: Upgrade Cloudant Local on a node
+short_description: (internal) Upgrade Cloudant Local on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

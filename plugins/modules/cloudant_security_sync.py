@@ -10,7 +10,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: cloudant_security_sync
-short_description: Update the security objects that a CouchDB node missed while it was out of service
+short_description: (internal) Update the security objects that a CouchDB node missed while it was out of service
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -56,6 +56,7 @@ options:
   stall_timeout:
     description: Seconds to wait without a new minimum of pending changes or of lagging pairs. Ignored if O(limit) is set.
     type: int
+    version_added: 0.2.0
     default: 3600
   wait:
     description:

@@ -53,6 +53,7 @@ options:
     description: Whether to run validation, filter and update functions on both servers, with the documents of O(sample). This creates
       and deletes a database C(dbfleet_function_check_*) on each, which holds only code.
     type: bool
+    version_added: 0.2.0
     default: true
   target_since:
     description: By database name, the sequence of O(target) from which applications have used it. Later writes are counted in

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_package
-short_description: Read a package on the controller
+short_description: (internal) Read a package on the controller
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

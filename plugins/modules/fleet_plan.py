@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_plan
-short_description: Plan the upgrade or rollback of a fleet
+short_description: (internal) Plan the upgrade or rollback of a fleet
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_report
-short_description: Write the report of a run
+short_description: (internal) Write the report of a run
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

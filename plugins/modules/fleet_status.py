@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: fleet_status
-short_description: Show and save the status of a fleet
+short_description: (internal) Show and save the status of a fleet
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: haproxy_config_info
-short_description: Validate HAProxy's configuration as its service would load it
+short_description: (internal) Validate HAProxy's configuration as its service would load it
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

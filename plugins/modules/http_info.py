@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: http_info
-short_description: Check that a URL responds with a 2xx status
+short_description: (internal) Check that a URL responds with a 2xx status
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: http_watch
-short_description: Measure the downtime of a URL while other tasks run
+short_description: (internal) Measure the downtime of a URL while other tasks run
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -58,6 +58,7 @@ options:
       - Other databases, users, continuous queries, subscriptions and write limits are removed from the backup's metadata, so that no
         restore can create them.
     type: str
+    version_added: 0.2.0
   shards:
     description:
       - The shards that the backup must contain, or list with O(kind=metadata). Uses C(database), C(policy), C(id) and C(expiry) of

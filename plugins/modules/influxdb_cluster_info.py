@@ -35,6 +35,7 @@ options:
   license:
     description: Whether to ask the data nodes of InfluxDB Enterprise when their license expires.
     type: bool
+    version_added: 0.2.0
     default: false
   patience:
     description:
@@ -48,9 +49,11 @@ options:
       - Covers the points dated from ten minutes before it until now, and all of any other shard that was modified since.
       - Waits up to 90 seconds for hinted handoff first. Needs the Python library C(influxdb).
     type: float
+    version_added: 0.2.0
   accept:
     description: For O(compare_since), V(replica-differs) accepts differences, and V(verification-partial) unreadable data nodes.
     type: list
+    version_added: 0.2.0
     elements: str
     default: []
 """

@@ -39,9 +39,11 @@ options:
       - The database to restore. O(backup) is then the O(dbfleet.upgrade.influxdb_backup#module:dest) of a portable backup of InfluxDB OSS.
       - Take it with O(dbfleet.upgrade.influxdb_backup#module:only_database), or the restore may also create continuous queries and users.
     type: str
+    version_added: 0.2.0
   replication:
     description: The replication factor of O(database). The default is that of the backup.
     type: int
+    version_added: 0.2.0
 notes:
   - First disable anti-entropy on all data nodes (C(enabled) of C([anti-entropy])), and stop all writes until the restore has ended.
     A database that a client creates meanwhile cannot be restored.

@@ -42,6 +42,7 @@ options:
       - V(rollback) returns the configuration for the older O(to_version), with the settings that were made since the upgrade. Those that
         it does not read are reported in RV(findings).
     type: str
+    version_added: 0.2.0
     choices: [upgrade, rollback]
     default: upgrade
   method:
@@ -49,6 +50,7 @@ options:
       - With V(keep), only the lines that must change are edited. If there are none, O(dest) is a symbolic link to the file.
       - V(merge) copies the settings into O(packaged). So does V(keep) if an edit meets dotted keys or inline tables.
     type: str
+    version_added: 0.2.0
     choices: [merge, keep]
     default: merge
   packaged:
@@ -57,6 +59,7 @@ options:
   backup_dir:
     description: The directory of the upgrade, C(backup/ID) below the state directory. Required with O(direction=rollback).
     type: str
+    version_added: 0.2.0
   from_version:
     description: The version of O(program), for example V(1.3.9).
     type: str

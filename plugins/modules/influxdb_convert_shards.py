@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_convert_shards
-short_description: Convert the shards of InfluxDB from b1 and bz1 to tsm1
+short_description: (internal) Convert the shards of InfluxDB from b1 and bz1 to tsm1
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_fingerprint
-short_description: Fingerprint the data of an InfluxDB server, or compare it with a fingerprint
+short_description: (internal) Fingerprint the data of an InfluxDB server, or compare it with a fingerprint
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

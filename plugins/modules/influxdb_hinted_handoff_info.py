@@ -63,6 +63,7 @@ options:
       - Failed queries are retried meanwhile.
       - V(0) does not wait.
     type: int
+    version_added: 0.2.0
     default: 0
 seealso:
   - module: dbfleet.upgrade.influxdb_cluster_info

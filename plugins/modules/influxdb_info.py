@@ -31,6 +31,7 @@ options:
   databases:
     description: RV(metadata.databases) of any server. RV(service) reports whether this server would run their continuous queries.
     type: list
+    version_added: 0.2.0
     elements: dict
     default: []
 """

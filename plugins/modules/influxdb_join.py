@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_join
-short_description: Convert an InfluxDB OSS server into an empty data node, or back
+short_description: (internal) Convert an InfluxDB OSS server into an empty data node, or back
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

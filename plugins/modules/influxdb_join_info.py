@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_join_info
-short_description: Check whether an InfluxDB OSS server can become a data node, and report the progress
+short_description: (internal) Check whether an InfluxDB OSS server can become a data node, and report the progress
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -11,8 +11,8 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_join_rollback
-short_description: Carry the settings made since a join back to the OSS server (internal)
-version_added: 0.1.0
+short_description: (internal) Carry the settings made since a join back to the OSS server
+version_added: 0.2.0
 author:
   - dbfleet contributors (@dbfleet)
 description:

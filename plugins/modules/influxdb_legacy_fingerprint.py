@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_legacy_fingerprint
-short_description: Record a fingerprint of InfluxDB 0.7 or 0.8 data, or compare with one
+short_description: (internal) Record a fingerprint of InfluxDB 0.7 or 0.8 data, or compare with one
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

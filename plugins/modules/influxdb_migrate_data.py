@@ -52,6 +52,7 @@ options:
   stall_timeout:
     description: Seconds without another migrated shard before failing with the reason V(limit). Ignored if O(limit) is set.
     type: float
+    version_added: 0.2.0
     default: 86400
   interval:
     description: Seconds between polls.
@@ -70,6 +71,7 @@ options:
         column's name has a tilde.
       - 0.7 can delete the points of a series with a backslash, but not its name.
     type: bool
+    version_added: 0.2.0
     default: false
   reconnect_timeout:
     description: Seconds to keep reconnecting after a lost connection.

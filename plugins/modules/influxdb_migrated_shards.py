@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_migrated_shards
-short_description: Remove the shards of InfluxDB 0.7 that 0.8 has migrated
+short_description: (internal) Remove the shards of InfluxDB 0.7 that 0.8 has migrated
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_node_info
-short_description: Inspect an InfluxDB node, its service and its data in one call
+short_description: (internal) Inspect an InfluxDB node, its service and its data in one call
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

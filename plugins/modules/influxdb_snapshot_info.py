@@ -11,7 +11,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_snapshot_info
-short_description: Describe the snapshots of an InfluxDB upgrade
+short_description: (internal) Describe the snapshots of an InfluxDB upgrade
 version_added: 0.1.0
 description:
   - Reports when the snapshot from before an upgrade was taken, whether it can be restored, and the space for another one.

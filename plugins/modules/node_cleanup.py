@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_cleanup
-short_description: Remove the backups, snapshots and packages that verified changes left on a node
+short_description: (internal) Remove the backups, snapshots and packages that verified changes left on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

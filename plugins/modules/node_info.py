@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_info
-short_description: Gather a node's package, service and upgrade state
+short_description: (internal) Gather a node's package, service and upgrade state
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_install_info
-short_description: Check whether a package can be installed on a node
+short_description: (internal) Check whether a package can be installed on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_journal
-short_description: Record and display a node's progress
+short_description: (internal) Record and display a node's progress
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

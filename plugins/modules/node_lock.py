@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_lock
-short_description: Lock a node against concurrent runs
+short_description: (internal) Lock a node against concurrent runs
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_note
-short_description: Write a state file on a node
+short_description: (internal) Write a state file on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

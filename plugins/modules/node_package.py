@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_package
-short_description: Stage a verified package file on a node
+short_description: (internal) Stage a verified package file on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

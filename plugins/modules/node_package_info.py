@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_package_info
-short_description: Inspect a package in a node's repositories
+short_description: (internal) Inspect a package in a node's repositories
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

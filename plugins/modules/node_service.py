@@ -9,8 +9,8 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_service
-short_description: Compare a service before and after a version change (internal)
-version_added: 0.1.0
+short_description: (internal) Compare a service before and after a version change
+version_added: 0.2.0
 author:
   - dbfleet contributors (@dbfleet)
 description:

@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_state_info
-short_description: Summarize the collection's state on a node
+short_description: (internal) Summarize the collection's state on a node
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)

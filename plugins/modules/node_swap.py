@@ -10,7 +10,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: node_swap
-short_description: Upgrade or roll back a node's package as one operation
+short_description: (internal) Upgrade or roll back a node's package as one operation
 version_added: 0.1.0
 description:
   - Installs the package while the old process serves, places files, restarts the service and polls until the new version responds. On

@@ -12,6 +12,7 @@ from urllib.parse import unquote
 
 import common
 import finding_ids
+import interfaces
 
 import docs
 
@@ -110,24 +111,48 @@ def malformed_findings(root):
                 yield f"meta/findings/{role}.yml: {id_} needs exactly a valid severity, a meaning and an action"
 
 
+def released_names(root):
+    return "".join(file.read_text("utf-8") for file in root.glob("tests/fixtures/released/*/interface.txt"))
+
+
 def mismatched_findings(root):
     source, catalogue = finding_ids.Source(root), finding_ids.catalogue(root)
     retired = set(catalogue.pop("retired", ()))
     for role, entries in catalogue.items():
         yield from (f"meta/findings/{role}.yml: {id_} is not in the source" for id_ in entries if id_ not in source)
-    manifests = "".join(file.read_text("utf-8") for file in root.glob("tests/fixtures/released/*/interface.txt"))
-    expected = source.declared | (set(re.findall(r"(?m)^finding (.+)", manifests)) - retired)
+    expected = source.declared | (set(re.findall(r"(?m)^finding (.+)", released_names(root))) - retired)
     yield from (f"meta/findings: {id_} is not described" for id_ in sorted(expected.difference(*catalogue.values())))
+
+
+def unmarked_modules(modules):
+    for name, doc in modules.items():
+        plumbing = name.startswith(("fleet_", "node_", "http_")) or "(internal)" in doc["short_description"].lower()
+        if plumbing and not docs.is_internal(doc):
+            yield f"plugins/modules/{name}.py: short_description must start with {docs.INTERNAL_MARK.strip()}"
+
+
+def wrong_versions(root, modules):
+    """Find a version that has already been released, and new modules that claim another."""
+    version = interfaces.version(root)
+    for recorded in interfaces.load_yaml((root / "changelogs" / "changelog.yaml").read_bytes())["releases"]:
+        if interfaces.version_key(version) <= interfaces.version_key(recorded):
+            yield f"galaxy.yml: the version must be later than the released {recorded}"
+    released = released_names(root).splitlines()
+    for name, doc in modules.items():
+        if f"module {name}" not in released and doc.get("version_added") != version:
+            yield f"plugins/modules/{name}.py: version_added must be {version}"
 
 
 def problems(root):
     if malformed := list(malformed_findings(root)):
         return malformed
-    generated = docs.generated(root)
+    generated, modules = docs.generated(root), interfaces.modules(root)
     pages = {root / name: (root / name).read_text("utf-8") for name in common.tracked_files() if name.endswith(".md")}
     return [
         *stale_files(root, generated),
         *mismatched_findings(root),
+        *unmarked_modules(modules),
+        *wrong_versions(root, modules),
         *broken_links({**pages, **generated}),
         *unknown_names(root, {path: markdown for path, markdown in pages.items() if path not in generated}),
         *wrong_headings(root, pages),

@@ -15,6 +15,14 @@ def load_yaml(text):
     return yaml.load(text, getattr(yaml, "CSafeLoader", yaml.SafeLoader)) or {}
 
 
+def version(root):
+    return load_yaml((root / "galaxy.yml").read_bytes())["version"]
+
+
+def version_key(name):
+    return [int(part) for part in name.split(".")]
+
+
 def constants(file):
     """Return the literals that a Python file assigns at module or class level."""
     body = ast.parse(file.read_bytes()).body

@@ -75,3 +75,44 @@ def test_options_render_as_markdown(checks):
     option = {"description": [r"V(a|f(\))", "M(dbfleet.upgrade.b)"], "default": False, "type": "bool"}
     row = checks.docs.options_table({"outer": {"suboptions": {"inner": option}}}).splitlines()[-1]
     assert row == r"| `outer.inner` | bool | `false` | `a\|f()` [b](../modules/b.md) |"
+
+
+def test_the_mark_decides_where_a_module_is_listed(checks):
+    modules = {"db_backup": {"short_description": "Back up"}, "db_lock": {"short_description": "(internal) Lock"}}
+    index, internal = checks.docs.index_page(modules, {}), checks.docs.internal_page(modules, ["old_filter"])
+    assert [name in index for name in (*modules, "old_filter")] == [True, False, False]
+    assert [name in internal for name in (*modules, "old_filter")] == [False, True, True]
+
+
+def test_unmarked_modules(checks):
+    descriptions = {"db_a": "A", "db_b": "B (internal)", "fleet_c": "C", "fleet_d": "(internal) D"}
+    found = checks.unmarked_modules({name: {"short_description": text} for name, text in descriptions.items()})
+    assert [Path(problem.partition(":")[0]).stem for problem in found] == ["db_b", "fleet_c"]
+
+
+@pytest.mark.parametrize(("version", "wrong"), [("0.10.0", []), ("0.9.0", ["galaxy", "new"])])
+def test_versions(checks, tmp_path, version, wrong):
+    files = {"galaxy.yml": f"version: {version}", "changelogs/changelog.yaml": "releases: {0.9.0: {}}"}
+    write(tmp_path, {**files, "tests/fixtures/released/a/interface.txt": "module old\n"})
+    found = checks.wrong_versions(tmp_path, {"old": {"version_added": "0.9.0"}, "new": {"version_added": "0.10.0"}})
+    assert [Path(problem.partition(":")[0]).stem for problem in found] == wrong
+
+
+def test_recording_a_release_starts_the_next_version(checks, tmp_path):
+    release, root, tree = import_module("release"), tmp_path / "root", tmp_path / "tree"
+    files = {
+        "galaxy.yml": "version: 0.2.0\n",
+        "changelogs/config.yaml": "sections: [[bugfixes, Bugfixes]]",
+        "changelogs/changelog.yaml": "releases: {}",
+        "changelogs/fragments/a.yml": "{release_summary: Summary., bugfixes: [a]}",
+        "changelogs/fragments/b.yml": "bugfixes: [b]",
+    }
+    write(tree, files)
+    write(root, {**files, "changelogs/fragments/b.yml": "bugfixes: [b, later]"})
+    release.start_next_version(root, tree, release.history_with(root, tree, "v2"))
+    assert checks.docs.changelog(root).split("\n\n")[2:] == [
+        *("## 0.3.0", "### Bugfixes", "- later"),
+        *("## 0.2.0", "Summary. Released as `v2`.", "### Bugfixes", "- a\n- b\n"),
+    ]
+    with pytest.raises(release.common.ToolError, match="as an earlier release does"):
+        release.history_with(root, tree, "v3")
