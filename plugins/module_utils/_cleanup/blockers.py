@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
@@ -62,9 +63,7 @@ def _unverified(state_dir, state, accept):
             yield "the change {0} is not verified".format(name)
         elif os.path.exists(verification) and objection(read_json(verification), accept):
             # Earlier versions of the collection wrote proved.json after a partial comparison too.
-            yield "the change {0} is not fully verified: {1}".format(
-                name, objection(read_json(verification), accept).partition(". What to do")[0]
-            )
+            yield "the change {0} is not fully verified: {1}".format(name, split_remedy(objection(read_json(verification), accept))[0])
 
 
 def _is_legacy_rollback(backup):

@@ -11,7 +11,7 @@ __metaclass__ = type
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -13,7 +13,6 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
     INTERNAL,
     WRITE_LIMITS,
@@ -22,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata
     version_tuple,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import literal, quote
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     FIRST_TIME,

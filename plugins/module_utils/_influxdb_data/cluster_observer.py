@@ -8,7 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api, QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import repeated
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 
 try:
@@ -16,21 +17,13 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ATTEMPTS = 5
-
 
 class MixedClusterApi(Api):
     """Between mixed versions, some queries fail at random."""
 
     def query(self, text, database=None):
-        # type: (str, Optional[str]) -> List[Any]
-        for _attempt in range(ATTEMPTS - 1):
-            try:
-                return super(MixedClusterApi, self).query(text, database)
-            except QueryFailed as failure:
-                if "error parsing query" in failure.error:
-                    raise
-        return super(MixedClusterApi, self).query(text, database)
+        # type: (str, Optional[str]) -> Any
+        return repeated(lambda: super(MixedClusterApi, self).query(text, database))
 
 
 class DataNodeObserver(InfluxdbObserver):

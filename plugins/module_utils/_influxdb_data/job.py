@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import api, catalog, snapshot, tag_index
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Paused, Task
@@ -125,7 +126,7 @@ class Job(object):
         """Return what must be the same for an interrupted run's results to hold."""
         try:
             started = [row.get("started") for row in self.api.query(u"SHOW DIAGNOSTICS FOR 'system'")]
-        except api.QueryFailed:
+        except QueryFailed:
             started = []
         options = [self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")]
         return native([started or time.time()] + options)
@@ -268,7 +269,7 @@ class Job(object):
             # type: () -> List[str]
             try:
                 found = tag_index.wrong_selections(self.api, task)
-            except api.QueryFailed as failure:
+            except QueryFailed as failure:
                 found = {"": failure.error}
             examples.update(found)
             return list(found)

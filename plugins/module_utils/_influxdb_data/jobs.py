@@ -12,8 +12,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import query_name
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY, QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import RUNS
 
 try:
@@ -21,8 +21,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-END = u"dbfleet_end"
-"""Not a statement, so nothing in a request that ends with it is executed."""
 SELECT = re.compile(u" BEGIN (SELECT .*) END$", re.DOTALL)
 EXPLAINS_SINCE = [1, 4]
 
@@ -36,22 +34,14 @@ def continuous_queries(api):
 
 def query_error(api, text, explains):
     # type: (Any, str, bool) -> Optional[str]
-    """Return why a continuous query does not run, or None."""
-    return _parse_error(api, text) or (_plan_error(api, text) if explains else None)
+    """Return why a continuous query does not run, or None.
 
-
-def _parse_error(api, text):
-    # type: (Any, str) -> Optional[str]
-    """Return why the server cannot parse a statement, or None.
-
-    A continuous query is stored as text without optional quotes, and parsed before each run. A new keyword therefore stops it.
+    It is stored as text without optional quotes, and parsed before each run. A new keyword therefore stops it.
     """
-    try:
-        api.query(u"{0}; {1}".format(text, END))
-    except QueryFailed as failure:
-        if END not in failure.error:
-            return "does not parse: " + failure.error.replace("error parsing query: ", "")
-    return None
+    error = api.parse_error(text)
+    if error:
+        return "does not parse: {0}".format(error)
+    return _plan_error(api, text) if explains else None
 
 
 def _plan_error(api, text):
@@ -62,7 +52,7 @@ def _plan_error(api, text):
         if select:
             api.query(u"EXPLAIN SELECT * FROM ({0}) WHERE time >= 0 AND time < 1".format(select.group(1)))
     except QueryFailed as failure:
-        if not failure.is_limit and not BUSY.search(failure.error):
+        if not failure.is_limit:
             return "fails: " + failure.error
     return None
 

@@ -30,7 +30,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time", "values", "is_first"])
 """values: {field: value} at that time. is_first: it is the first point of these fields in the series."""
 
-UNSPEAKABLE = re.compile(u"[\r\0\ufffd]")
+UNQUOTABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
 SYSTEM_FIELDS = frozenset([u"_fieldKey", u"_name", u"_seriesKey", u"_tagKey", u"_tagValue"])
 """A query for a field with such a name returns a column of the server's own."""
@@ -97,14 +97,14 @@ class Probes(object):
         if not points:
             return []
         text = series.decode("utf-8", "replace")
-        if UNSPEAKABLE.search(text):
+        if UNQUOTABLE.search(text):
             self.unqueryable += 1
             return []
         measurement, tags = _names(series, text)
         found = []
         for (time, is_first), stored in points.items():
             named = [(field.decode("utf-8", "replace"), value) for field, value in stored.items()]
-            values = {field: value for field, value in named if not UNSPEAKABLE.search(field) and field not in SYSTEM_FIELDS}
+            values = {field: value for field, value in named if not UNQUOTABLE.search(field) and field not in SYSTEM_FIELDS}
             self.unqueryable += len(stored) - len(values)
             found += [Probe(series, measurement, tags, time, values, is_first)] if values else []
         return found

@@ -17,10 +17,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, halves, literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe  # noqa: F401 (read by type comments)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
@@ -119,9 +118,8 @@ class ShardQueries(object):
             rows = self._rows(self._statements(batch, failing))
         except QueryFailed as failure:
             if len(batch) > 1:
-                half = len(batch) // 2
-                self._size = max(1, min(self._size, half)) if failure.is_limit else self._size
-                for part in (batch[:half], batch[half:]):
+                self._size = max(1, min(self._size, len(batch) // 2)) if failure.is_limit else self._size
+                for part in halves(batch):
                     self._query([probe for probe in part if self._is_wanted(probe.measurement)])
                 return
             rows, failing = {}, set()
@@ -193,7 +191,7 @@ class ShardQueries(object):
 
     def _source(self, measurement):
         # type: (str) -> str
-        return u".".join(quote(name) for name in (self._database, self._policy, measurement))
+        return quote(self._database, self._policy, measurement)
 
     def _select(self, fields, measurements, where, times):
         # type: (Sequence[str], List[str], str, List[int]) -> str
@@ -217,7 +215,7 @@ class ShardQueries(object):
         rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
         for series in self._api.series(u";".join(statements), self._database, self._is_chunked) if statements else ():
             tags = tuple(sorted(filter(SECOND, (series.get("tags") or {}).items())))
-            for values in series.get("values") or []:
+            for values in series["values"]:
                 rows[series.get("name"), tags, values[0]].append(dict(zip(series["columns"], values)))
         return rows
 

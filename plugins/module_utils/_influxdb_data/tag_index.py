@@ -19,8 +19,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import literal, quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNQUOTABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
@@ -39,13 +39,13 @@ def wrong_selections(api, task):
     database, policy = to_text(task.path).split(os.sep)
     passed = task.memo.setdefault("passed", {})
     source, found = quote(policy) + u"./.*/", {}
-    for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNSPEAKABLE.search(row["tagKey"])}:
+    for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNQUOTABLE.search(row["tagKey"])}:
         listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database)
-        sample = {row[1] for series in listing for row in series.get("values") or [] if not UNSPEAKABLE.search(row[1])}
+        sample = {row[1] for series in listing for row in series["values"] if not UNQUOTABLE.search(row[1])}
         for condition, pattern in [one for one in groups(sample) if to_native(key + one[0]) not in passed]:
             # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
             selected = api.series(u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database)
-            foreign = next((row[0] for one in selected for row in one.get("values") or [] if not _meets(row[0], key, pattern)), None)
+            foreign = next((row[0] for one in selected for row in one["values"] if not _meets(row[0], key, pattern)), None)
             if foreign:
                 found[to_native(key)] = to_native(u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign))
                 break

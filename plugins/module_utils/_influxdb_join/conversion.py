@@ -20,8 +20,8 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (

@@ -11,9 +11,9 @@ __metaclass__ = type
 import functools
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
     digests,
     job,
@@ -80,7 +80,7 @@ class Comparison(job.Job):
                 self._has_waited = self.target.nodes.await_handoff()
                 found = self._compare(span, times, version) if self._has_waited else found
         except (Damaged, QueryFailed) as error:
-            self._skipped.append("shard {0} ({1})".format(span.name, str(error).rstrip(".")))
+            self._skipped.append("shard {0} ({1})".format(span.name, split_remedy(error)[0]))
             return
         self._total.merge(found)
         self.record["shards_read"] += 1

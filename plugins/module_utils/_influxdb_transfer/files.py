@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.workers impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.node_api import NodeApi
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import NodeApi
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.replicas import Replicas
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline

@@ -17,10 +17,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.workers import Throttle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import retried
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.files import Files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import Nodes, retried
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import TRANSIENT, Nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Source, checksum
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.target import Target
@@ -157,7 +158,7 @@ class Job(object):
 
     def retried(self, action, *arguments):
         # type: (Callable[..., Any], *Any) -> Any
-        return retried(lambda: action(*arguments), self.params["patience"])
+        return retried(lambda: action(*arguments), self.params["patience"], TRANSIENT)
 
     def parallel(self, action, items):
         # type: (Callable[[Any], Any], List[Any]) -> List[Any]

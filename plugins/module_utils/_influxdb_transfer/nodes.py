@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import re
-import time
 
 try:
     from urllib.parse import urlencode
@@ -22,20 +22,16 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Row, documents
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import BUSY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import query
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SERVER = "an InfluxDB server"
+TRANSIENT = ("unreachable", "busy")
+"""The reasons of errors after which a request is retried."""
 
-PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0)
-"""Backoff in seconds. The last value repeats."""
-
-FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 REFUSAL = re.compile("partial write: |nil shard group|field type conflict")
 """Errors that are about the points, although a data node may report them with status 500."""
 TOO_FEW = "partial write"
@@ -54,9 +50,10 @@ class Nodes(object):
 
     def __init__(self, servers, patience, clock, sleep, first=0):
         # type: (List[Dict[str, Any]], float, Callable[[], float], Callable[[float], Any], int) -> None
-        self._clients = [HttpClient(server, SERVER) for server in servers]
+        self._clients = [HttpClient(server, query.SERVER) for server in servers]
         self._at = first % len(servers)
         self._patience = patience
+        self._slot_patience = max(patience, servers[0]["timeout"])
         self._clock = clock
         self._sleep = sleep
 
@@ -67,10 +64,9 @@ class Nodes(object):
         return self._clients[self._at].url
 
     def query(self, text, database=""):
-        # type: (str, str) -> List[Row]
+        # type: (str, str) -> List[Any]
         """Return the rows from the first node that responds."""
-        reply = self.send("GET", _query_path(text, database))
-        return _rows(self.url, text, reply)
+        return self._query(text, "GET", _query_path(text, database))
 
     def diagnostics(self):
         # type: () -> Dict[str, Any]
@@ -78,7 +74,16 @@ class Nodes(object):
 
     def execute(self, text):
         # type: (str) -> None
-        _rows(self.url, text, self.send("POST", "/query", to_bytes(urlencode({"q": to_bytes(text)})), FORM))
+        self._query(text, "POST", "/query", query.encode_form({"q": text}), query.FORM)
+
+    def _query(self, text, *request):
+        # type: (str, Any) -> Any
+        """A failure ends the job, unlike a QueryFailed, which only skips a shard."""
+        try:
+            return query.retried(lambda: _rows(text, self.send(*request)), self._slot_patience, (), self._clock, self._sleep)
+        except query.QueryFailed as failure:
+            message = "{0} returned {1} for {2}".format(self.url, failure.error, to_native(text))
+            raise FleetError(message, "a result", "see its log", reason="server")
 
     def failures(self):
         # type: () -> Dict[str, int]
@@ -86,7 +91,7 @@ class Nodes(object):
         found = {}
         for node in self._clients:
             try:
-                rows = _rows(node.url, FAILURES, node.send("GET", _query_path(FAILURES)))
+                rows = _rows(FAILURES, node.send("GET", _query_path(FAILURES)))
             except FleetError:
                 return {}
             found[node.url] = sum(row.get("writeShardFail", 0) for row in rows)
@@ -105,7 +110,9 @@ class Nodes(object):
     def _queued(self):
         # type: () -> float
         try:
-            rows = [row for node in self._clients for row in _rows(node.url, QUEUES, node.send("GET", _query_path(QUEUES)))]
+            rows = [row for node in self._clients for row in _rows(QUEUES, node.send("GET", _query_path(QUEUES)))]
+        except query.QueryFailed as failure:
+            return float("inf") if failure.is_busy else 0
         except FleetError as error:
             return float("inf") if error.facts["reason"] == "unreachable" else 0
         return float(sum(row.get("queueBytes", row.get("queueDepth")) or 0 for row in rows))
@@ -118,24 +125,18 @@ class Nodes(object):
     def send(self, method, path, data=None, headers=None):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
         """Return the response of the first node that is neither down nor busy."""
-        deadline = self._clock() + self._patience
-        down, pauses = 0, 0
-        while True:
+        return query.retried(lambda: self._fail_over(method, path, data, headers), self._patience, TRANSIENT, self._clock, self._sleep)
+
+    def _fail_over(self, *request):
+        # type: (Any) -> Any
+        """Skip nodes that are down. Data nodes forward writes to each other, so a busy one makes the caller back off from all."""
+        for _node in self._clients[1:]:
             try:
-                return self._send(method, path, data, headers)
+                return self._send(*request)
             except FleetError as error:
-                reason = error.facts["reason"]
-                if reason not in ("unreachable", "busy"):
+                if error.facts["reason"] != "unreachable":
                     raise
-                self.turn()
-                down += 1
-                if reason == "unreachable" and down < len(self._clients):
-                    continue
-                # Data nodes forward writes to each other, so back off from all of them.
-                if self._clock() >= deadline:
-                    raise
-                self._sleep(PAUSES[min(pauses, len(PAUSES) - 1)])
-                down, pauses = 0, pauses + 1
+        return self._send(*request)
 
     def close(self):
         # type: () -> None
@@ -145,12 +146,17 @@ class Nodes(object):
     def _send(self, method, path, data, headers):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
         node = self._clients[self._at]
-        reply = node.send(method, path, data, headers)
+        try:
+            reply = node.send(method, path, data, headers)
+        except FleetError:
+            self.turn()
+            raise
         text = connection.error_text(reply.text)
         if reply.code in (401, 403):
-            raise rejected(node.url, text)
+            raise query.credentials_error(text, node.url)
         # Other errors may be transient, even 404: metadata takes time to reach every node.
         if reply.code not in (200, 204, 400, 413) and text != TOO_FEW and not REFUSAL.search(text) and not FULL.search(text):
+            self.turn()
             raise FleetError(
                 "{0} returned {1}: {2}".format(node.url, reply.code, text),
                 "a server that takes requests",
@@ -160,25 +166,20 @@ class Nodes(object):
         return reply
 
 
-def retried(action, patience, reset=lambda: None):
-    # type: (Callable[[], Any], float, Callable[[], None]) -> Any
-    """Repeat an action while a node is down or has no free query slot. reset() follows each failure."""
-    deadline, pauses = time.time() + patience, iter(PAUSES)
-    while True:
-        try:
-            return action()
-        except FleetError as error:
-            reset()
-            is_transient = error.facts.get("reason") == "unreachable" or BUSY.search(str(error))
-            if not is_transient or time.time() >= deadline:
-                raise
-        time.sleep(next(pauses, PAUSES[-1]))
+class NodeApi(query.QueryReader):
+    """Queries one data node for the verification of files. A target that takes files has version 1.5 or later."""
 
+    def __init__(self, server):
+        # type: (Dict[str, Any]) -> None
+        super(NodeApi, self).__init__(server["timeout"])
+        self._client = HttpClient(server, query.SERVER)
+        self.version = [1, 5]
 
-def rejected(url, text):
-    # type: (str, str) -> FleetError
-    remedy = "set username and password to those of a user created WITH ALL PRIVILEGES"
-    return FleetError("{0} refuses the credentials: {1}".format(url, text), "an administrator", remedy, reason="credentials")
+    def _response(self, params):
+        # type: (Dict[str, str]) -> Iterator[bytes]
+        with contextlib.closing(self._client), self._client.stream("POST", "/query", query.encode_form(params), query.FORM) as response:
+            for piece in query.body_of(response, self._client.url):  # pylint: disable=unknown-option-value,use-yield-from
+                yield piece
 
 
 def write_path(place, consistency):
@@ -193,19 +194,8 @@ def _query_path(text, database=""):
     return "/query?" + urlencode({"q": to_bytes(text), "db": to_bytes(database), "chunked": "true"})
 
 
-def _rows(url, text, reply):
-    # type: (str, str, Any) -> List[Row]
-    with connection.parsing(url, to_native(text), SERVER, "check data_nodes"):
-        results = [result for found in documents([to_bytes(reply.text)]) for one in found for result in one.get("results") or [one]]
-        if not results:
-            raise ValueError("it is empty")
-        for result in results:
-            if "error" in result:
-                message = "{0} returned {1} for {2}".format(url, to_native(result["error"]), to_native(text))
-                raise FleetError(message, "a result", "see its log", reason="server")
-        return [
-            Row(zip(series["columns"], values), _name=series.get("name"), _tags=series.get("tags"))
-            for result in results
-            for series in result.get("series", [])
-            for values in series.get("values", [])
-        ]
+def _rows(text, reply):
+    # type: (str, Any) -> List[Any]
+    if not reply.text.strip():
+        raise query.QueryFailed("an empty response that cannot be understood", text)
+    return list(query.rows_of(query.parse_series([to_bytes(reply.text)], text)))

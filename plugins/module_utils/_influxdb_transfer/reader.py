@@ -8,32 +8,21 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
-import json
 import re
 import time
-
-try:
-    from urllib.parse import urlencode
-except ImportError:  # Python 2.7
-    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import query
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, halves, literal, quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNQUOTABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import digests, line_protocol, msgpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import CHUNK_SIZE, Chunk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import (
-    FORM,
-    SERVER,
-    Nodes,
-    rejected,
-    retried,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import TRANSIENT, Nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
@@ -49,13 +38,16 @@ SERIES_LIMIT = "max-select-series"
 MAX_SPLITS = 12
 """How often a time range is halved to get within a server's query limits."""
 
+_Part = collections.namedtuple("_Part", ["selections", "tags", "splits"])
+"""tags: a list of (key, values) that the series must match. splits: how often the time range was halved."""
+
 
 class Reader(object):
     """A selection is (measurement, first, last). is_typed turns False if the server only speaks JSON, as before 1.4."""
 
     def __init__(self, server):
         # type: (Dict[str, Any]) -> None
-        self._http = HttpClient(server, SERVER)
+        self._http = HttpClient(server, query.SERVER)
         self._server = server
         self._patience = server["patience"]
         self._measurements = {}  # type: Dict[str, Set[bytes]]
@@ -85,53 +77,44 @@ class Reader(object):
     def digests(self, place, selections):
         # type: (Any, List[Any]) -> Dict[bytes, Any]
         """Return the digest of each selected measurement; None where the server rejects the query."""
-        if len(selections) <= STATEMENTS_PER_REQUEST:
-            try:
-                found = self._retried(lambda: digests.of(self._chunks(place, selections)))
-                return {name: found.get(name, digests.EMPTY) for name, _first, _last in selections}
-            except QueryFailed:
-                if len(selections) == 1:
-                    return {selections[0][0]: None}
-        half = len(selections) // 2
-        return {name: one for part in (selections[:half], selections[half:]) for name, one in self.digests(place, part).items()}
+
+        def read(part):
+            # type: (List[Any]) -> Dict[bytes, Any]
+            found = self._retried(lambda: digests.of(self._chunks(place, part)))
+            return {name: found.get(name, digests.EMPTY) for name, _first, _last in part}
+
+        result = dict.fromkeys(selection[0] for selection in selections)
+        for found in query.read_in_parts(_requests(selections), read, lambda part, _failure: halves(part)):
+            result.update(found)
+        return result
 
     def read(self, place, selections, consume):
         # type: (Any, List[Any], Callable[[Iterable[Chunk]], None]) -> None
         """Pass every selected value to consume at least once, in smaller queries if the server rejects a large one."""
-        if len(selections) == 1:
+
+        def read(part):
+            # type: (_Part) -> None
+            self._retried(lambda: consume(self._chunks(place, part.selections, part.tags)))
+
+        parts = [_Part(some, [], 0) for some in _requests(selections)]
+        list(query.read_in_parts(parts, read, lambda part, failure: self._split(place, part, failure)))
+
+    def _split(self, place, part, failure):
+        # type: (Any, _Part, QueryFailed) -> List[_Part]
+        """Split by measurement. Split a single one by tag for the series limit, and by time for the others."""
+        name, first, last = part.selections[0]
+        parts = [part._replace(selections=half) for half in halves(part.selections)]
+        if not parts and SERIES_LIMIT in failure.error:
             try:
-                self._read_part(place, selections[0], [], consume, 0)
-            except QueryFailed as failure:
-                raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, keys.printable(selections[0][0]), failure.error))
-        elif len(selections) > STATEMENTS_PER_REQUEST or self._attempt(place, selections, [], consume):
-            for part in (selections[: len(selections) // 2], selections[len(selections) // 2 :]):
-                self.read(place, part, consume)
-
-    def _attempt(self, place, selections, tags, consume):
-        # type: (Any, List[Any], List[Any], Callable[[Iterable[Chunk]], None]) -> Any
-        """Return the server's rejection, or None."""
-        try:
-            self._retried(lambda: consume(self._chunks(place, selections, tags)))
-        except QueryFailed as failure:
-            return failure
-        return None
-
-    def _read_part(self, place, selection, tags, consume, splits):
-        # type: (Any, Any, List[Any], Callable[[Iterable[Chunk]], None], int) -> None
-        """Read the series that match tags, a list of (key, values). Split by tag for the series limit, by time for the others."""
-        failure, (name, first, last) = self._attempt(place, [selection], tags, consume), selection
-        if not failure:
-            return
-        parts = []  # type: List[Any]
-        if SERIES_LIMIT in failure.error:
-            parts = [(selection, narrower, splits) for narrower in self._split_tags(place.database, name, tags)]
-        elif failure.is_limit and first < last and splits < MAX_SPLITS:
+                parts = [part._replace(tags=tags) for tags in self._split_tags(place.database, name, part.tags)]
+            except QueryFailed as listing_failure:
+                failure = listing_failure
+        elif not parts and failure.is_limit and first < last and part.splits < MAX_SPLITS:
             middle = (first + last) // 2
-            parts = [((name,) + times, tags, splits + 1) for times in ((first, middle), (middle + 1, last))]
+            parts = [_Part([(name,) + times], part.tags, part.splits + 1) for times in ((first, middle), (middle + 1, last))]
         if not parts:
-            raise failure
-        for part, narrower, depth in parts:
-            self._read_part(place, part, narrower, consume, depth)
+            raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, keys.printable(name), failure.error))
+        return parts
 
     def _split_tags(self, database, name, tags):
         # type: (str, bytes, List[Any]) -> List[List[Any]]
@@ -140,11 +123,11 @@ class Reader(object):
             fixed, (key, values) = tags[:-1], tags[-1]
         else:
             source = u"FROM " + _measurement(name)
-            unused = [one for one in self._listed(database, u"SHOW TAG KEYS " + source) if one not in dict(tags) and _is_speakable(one)]
+            unused = [one for one in self._listed(database, u"SHOW TAG KEYS " + source) if one not in dict(tags) and _is_quotable(one)]
             if not unused:
                 return []
             fixed, key = tags, unused[0]
-            statement = u"SHOW TAG VALUES {0} WITH KEY = {1}{2}".format(source, quote(to_text(key)), _where(tags))
+            statement = u"SHOW TAG VALUES {0} WITH KEY = {1}{2}".format(source, quote(key), _where(tags))
             values = [b""] + self._listed(database, statement)
         size = min(TAG_VALUES_PER_QUERY, (len(values) + 1) // 2)
         return [fixed + [(key, values[start : start + size])] for start in range(0, len(values), size)]
@@ -157,7 +140,15 @@ class Reader(object):
 
     def _retried(self, action):
         # type: (Callable[[], Any]) -> Any
-        return retried(action, self._patience, self.close)
+        def attempt():
+            # type: () -> Any
+            try:
+                return action()
+            except FleetError:
+                self.close()  # the rest of the response is unread
+                raise
+
+        return query.retried(attempt, self._patience, TRANSIENT)
 
     def _enforce_series_limit(self, database, name, tags):
         # type: (str, bytes, Any) -> None
@@ -165,16 +156,16 @@ class Reader(object):
         if self._series_limit is None:
             self._series_limit = self._cluster_series_limit()
         if self._series_limit:
-            query = database, u"SHOW SERIES FROM {0}{1} LIMIT {2}".format(_measurement(name), _where(tags), self._series_limit + 1)
-            if query not in self._series_counts:
-                self._series_counts[query] = len(self._listed(*query))
-            if self._series_counts[query] > self._series_limit:
+            listing = database, u"SHOW SERIES FROM {0}{1} LIMIT {2}".format(_measurement(name), _where(tags), self._series_limit + 1)
+            if listing not in self._series_counts:
+                self._series_counts[listing] = len(self._listed(*listing))
+            if self._series_counts[listing] > self._series_limit:
                 raise QueryFailed(SERIES_LIMIT + " limit exceeded")
 
     def _cluster_series_limit(self):
         # type: () -> int
         """Return max-select-series of InfluxDB Cluster; 0 for other products."""
-        with contextlib.closing(Nodes([self._server], 0, time.time, time.sleep)) as node:
+        with contextlib.closing(Nodes([self._server], self._patience, time.time, time.sleep)) as node:
             found = node.diagnostics()
         return int(found.get(SERIES_LIMIT, 0)) if is_open_cluster(found.get("Version", "")) else 0
 
@@ -198,11 +189,9 @@ class Reader(object):
     def _series(self, database, statements):
         # type: (str, List[str]) -> Iterator[Tuple[int, Dict[bytes, Any]]]
         """Yield each part of a series with the index of its statement. A chunked response is not cut off at max-row-limit."""
-        form = {"q": to_bytes(u";".join(statements)), "db": to_bytes(database), "epoch": "ns", "chunked": "true", "chunk_size": CHUNK_SIZE}
+        form = query.encode_form({"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE})
         last, is_complete = len(statements) - 1, False
-        with self._http.stream("POST", "/query", to_bytes(urlencode(form)), dict(FORM, Accept=MSGPACK)) as response:
-            if response.status in (401, 403):
-                raise rejected(self._http.url, response.reason)
+        with self._http.stream("POST", "/query", form, dict(query.FORM, Accept=MSGPACK)) as response:
             for result in self._results(response):
                 number = result.get(b"statement_id", last)
                 is_complete = number == last and not result.get(b"partial")
@@ -213,11 +202,12 @@ class Reader(object):
 
     def _results(self, response):
         # type: (Any) -> Iterator[Dict[bytes, Any]]
+        pieces = query.body_of(response, self._http.url)
         is_packed = response.getheader("Content-Type") == MSGPACK
         if response.status == 200:
             self.is_typed = is_packed
         try:
-            for document in msgpack.Decoder(response.read) if is_packed else _json_documents(response.read):
+            for document in msgpack.Decoder(response.read) if is_packed else (_from_json(one) for one in query.documents(pieces)):
                 for result in document.get(b"results") or [document]:
                     if b"error" in result:
                         raise QueryFailed(keys.printable(result[b"error"]))
@@ -226,11 +216,15 @@ class Reader(object):
             raise QueryFailed("HTTP status {0}: {1}".format(response.status, error))
 
 
+def _requests(selections):
+    # type: (List[Any]) -> List[List[Any]]
+    return [selections[start : start + STATEMENTS_PER_REQUEST] for start in range(0, len(selections), STATEMENTS_PER_REQUEST)]
+
+
 def _select(place, measurement, first, last, tags):
     # type: (Any, str, int, int, Any) -> str
-    source = u".".join([quote(to_text(name)) for name in place] + [measurement])
     conditions = [u"time >= {0}".format(first), u"time <= {0}".format(last)] + _conditions(tags)
-    return u"SELECT *::field FROM {0} WHERE {1} GROUP BY *".format(source, u" AND ".join(conditions))
+    return u"SELECT *::field FROM {0}.{1} WHERE {2} GROUP BY *".format(quote(*place), measurement, u" AND ".join(conditions))
 
 
 def _where(tags):
@@ -245,18 +239,18 @@ def _conditions(tags):
 
 def _has_tag(key, value):
     # type: (bytes, bytes) -> str
-    return quote(to_text(key)) + (u"::tag = " + literal(to_text(value)) if _is_speakable(value) else u"::tag =~ " + _pattern(value))
+    return quote(key) + (u"::tag = " + literal(to_text(value)) if _is_quotable(value) else u"::tag =~ " + _pattern(value))
 
 
-def _is_speakable(name):
+def _is_quotable(name):
     # type: (bytes) -> bool
-    return not UNSPEAKABLE.search(name.decode("utf-8", "replace"))
+    return not UNQUOTABLE.search(name.decode("utf-8", "replace"))
 
 
 def _measurement(name):
     # type: (bytes) -> str
     """Return an identifier, or a pattern for a name that no identifier can express."""
-    return quote(to_text(name)) if _is_speakable(name) else _pattern(name)
+    return quote(name) if _is_quotable(name) else _pattern(name)
 
 
 def _pattern(name):
@@ -266,21 +260,9 @@ def _pattern(name):
     return u"/^{0}$/".format(escaped.replace(u"\ufffd", u".+"))
 
 
-def _json_documents(read):
-    # type: (Callable[[int], bytes]) -> Iterator[Any]
-    """Yield the lines of a JSON response in the shape that the MessagePack decoder produces."""
-    rest = b""
-    for piece in iter(lambda: read(msgpack.READ_SIZE), b""):
-        lines = (rest + piece).split(b"\n")
-        rest = lines.pop()
-        for line in filter(None, lines):
-            yield _from_json(json.loads(to_text(line)))
-    if rest:
-        yield _from_json(json.loads(to_text(rest)))
-
-
 def _from_json(value):
     # type: (Any) -> Any
+    """Convert to the shape that the MessagePack decoder produces."""
     if isinstance(value, list):
         return [_from_json(item) for item in value]
     if not isinstance(value, dict):

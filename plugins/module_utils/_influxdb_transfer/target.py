@@ -11,13 +11,11 @@ __metaclass__ = type
 import bisect
 import collections
 
-from ansible.module_utils.common.text.converters import to_text
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_metadata, read_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place, extent, intervals
 
@@ -63,8 +61,7 @@ class Target(object):
     def is_empty(self, place, first, last):
         # type: (Place, int, int) -> bool
         """Return whether a time range is known to have no values. Clients may have created a shard since the last listing."""
-        source = u".".join(quote(to_text(name)) for name in place)
-        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(source, first, last)
+        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(quote(*place), first, last)
         try:
             return not self.nodes.query(statement, place.database)
         except FleetError as error:
@@ -77,7 +74,7 @@ class Target(object):
         """Fail unless each policy of the source exists here and retains data at least as long."""
         unfit = sorted(place for place, policy in policies.items() if not _retains(self.policies.get(place), policy["duration_ns"]))
         if unfit:
-            names = name_list([u" on ".join(quote(to_text(name)) for name in reversed(place)) for place in unfit])
+            names = name_list([u" on ".join(quote(name) for name in reversed(place)) for place in unfit])
             raise FleetError(
                 "The target lacks these retention policies, or keeps their points for a shorter time: {0}".format(names),
                 "the databases and policies of the source",
@@ -87,7 +84,7 @@ class Target(object):
 
     def set_shard_duration(self, place, duration):
         # type: (Place, int) -> None
-        database, policy = (quote(to_text(name)) for name in place)
+        database, policy = (quote(name) for name in place)
         self.nodes.execute(u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s".format(policy, database, duration // BILLION))
         self.policies[place] = self.policies[place]._replace(shard_duration=duration)
 

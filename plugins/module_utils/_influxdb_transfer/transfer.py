@@ -15,10 +15,10 @@ __metaclass__ = type
 import bisect
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
     digests,
     job,
@@ -134,7 +134,7 @@ class Transfer(job.Job):
                     baseline = self._transfer(span, content, left_out)
             self._in_flight.append((span, baseline._replace(version=version, held_back=left_out.held_back), left_out))
         except (Damaged, QueryFailed) as error:
-            self.record["unread"].append("Shard {0}: {1}".format(span.name, error))
+            self.record["unread"].append("Shard {0}: {1}.".format(span.name, split_remedy(error)[0]))
         if span.bytes > SMALL_SPAN or len(self._in_flight) >= SPANS_IN_FLIGHT or self.state.read("altered"):
             self._settle()
             self._restore_shard_duration()

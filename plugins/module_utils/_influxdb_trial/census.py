@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists everything that the live server serves, in answers that are small enough for its limits and its memory."""
+"""Lists everything that the live server serves, in responses that are small enough for its limits and its memory."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,12 +18,11 @@ import time
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, read_shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote, repeated
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNQUOTABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.selection import (
     Sample,
     Selection,
@@ -44,22 +43,17 @@ KEY_BYTES, POINT_BYTES = 2500, 16
 SMALL_INDEX, SMALL_WAL = 200 << 10, 2 << 20
 """Bytes up to which a shard is queried without counting its keys first."""
 LATEST = 2**63 - 3
-ATTEMPTS = 5
 
 
 class Metadata(object):
-    """The question for the databases, policies, shards, users and the like, in the form of a Selection."""
+    """The query for the databases, policies, shards, users and the like, in the form of a Selection."""
 
     shard = ""
 
-    def ask(self, api):
+    def read(self, api):
         # type: (Any) -> Dict[Any, Tuple[int, Any]]
-        for _attempt in range(ATTEMPTS - 1):
-            try:
-                return dict.fromkeys(catalog.shown(api), (1, None))
-            except QueryFailed:  # a client has just dropped what a query names
-                continue
-        return dict.fromkeys(catalog.shown(api), (1, None))
+        """A query fails if a client has just dropped what it names."""
+        return dict.fromkeys(repeated(lambda: catalog.shown(api)), (1, None))
 
 
 def listed_shards(api):
@@ -107,31 +101,31 @@ class Census(object):
 
     def take(self, report):
         # type: (Callable[[int, int], None]) -> Iterator[Tuple[Any, Dict[Any, Tuple[int, Any]]]]
-        """Yield each question with its answer. The shards that clients are writing to come last, close to the snapshot."""
+        """Yield each query with its result. The shards that clients are writing to come last, close to the snapshot."""
         listed = listed_shards(self._api) if self._level != "metadata" else []
         damaged = [one for one in listed if one.shard in self._excluded]
         wanted = [one for one in listed if not any(overlap(one, other) for other in damaged)]
         for whole in sorted(wanted, key=lambda one: (self._wal_bytes(one.shard) > 0, one.first)):
             report(self.shards, len(wanted))
-            for answered in self._of_shard(whole):
-                yield answered
+            for pair in self._of_shard(whole):
+                yield pair
             self.shards += 1
-        for answered in self.ask(Metadata()):
-            yield answered
+        for pair in self.read(Metadata()):
+            yield pair
 
-    def ask(self, question):
+    def read(self, query):
         # type: (Any) -> List[Tuple[Any, Dict[Any, Tuple[int, Any]]]]
-        """Return the question with its answer, or nothing if the server fails to answer."""
+        """Return the query with its result, or nothing if the server rejects it."""
         try:
-            return [(question, question.ask(self._api))]
+            return [(query, query.read(self._api))]
         except QueryFailed as failure:
-            self.skip(question.shard, failure)
+            self.skip(query.shard, failure)
             return []
 
-    def skip(self, place, failure):
+    def skip(self, scope, failure):
         # type: (str, QueryFailed) -> None
         if not _was_dropped(failure):
-            self.skipped[place] = "{0} ({1})".format(place or "the metadata", failure.error)
+            self.skipped[scope] = "{0} ({1})".format(scope or "the metadata", failure.error)
 
     def _of_shard(self, whole):
         # type: (Selection) -> Iterator[Tuple[Any, Any]]
@@ -149,8 +143,8 @@ class Census(object):
             return
         sample = None if self._is_small(whole.shard) else self._sample(whole.shard)
         for part in (whole.cut(int(time.time()) * BILLION) if is_hot else []) or [whole]:
-            for answered in self._count(part, sample):
-                yield answered
+            for pair in self._count(part, sample):
+                yield pair
 
     def _count(self, selection, sample):
         # type: (Selection, Optional[Sample]) -> Iterator[Tuple[Any, Any]]
@@ -159,14 +153,14 @@ class Census(object):
         parts = selection.split(sample.keys) if sample and _is_large(selection, sample) else []
         if not parts:
             try:
-                yield selection, selection.ask(self._api)
+                yield selection, selection.read(self._api)
                 return
             except QueryFailed as failure:
                 sample = sample or self._sample(selection.shard)
                 parts = self._smaller(selection, sample.keys, failure)
         for part, keys in parts:
-            for answered in self._count(part, sample and sample._replace(keys=keys)):
-                yield answered
+            for pair in self._count(part, sample and sample._replace(keys=keys)):
+                yield pair
 
     def _smaller(self, selection, sample, failure):
         # type: (Selection, List[Any], QueryFailed) -> List[Tuple[Selection, List[Any]]]
@@ -201,7 +195,7 @@ class Census(object):
         source = u"{0}.{1}".format(quote(policy), u'""' if self._api.version >= [1, 5] else u"/.*/")
         for row in self._api.query(u"SHOW FIELD KEYS FROM " + source, database):
             field, kind = row["fieldKey"], row.get("fieldType")
-            if not UNSPEAKABLE.search(row["_name"] + field):
+            if not UNQUOTABLE.search(row["_name"] + field):
                 known = types[row["_name"]]
                 known[field] = kind if known.get(field, kind) == kind else None
         return tuple((measurement, tuple(sorted(fields.items()))) for measurement, fields in sorted(types.items()))

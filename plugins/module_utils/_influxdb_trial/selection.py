@@ -12,9 +12,9 @@ import collections
 import itertools
 import operator
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import halves, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNSPEAKABLE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import UNQUOTABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
 
 try:
@@ -26,7 +26,7 @@ Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
 """One field of one series. tags: sorted pairs."""
 
 Sample = collections.namedtuple("Sample", ["keys", "weight", "points", "latest"])
-"""Evenly spaced keys of a shard, each standing for weight keys. points: the mean size of their first blocks. latest: their last time."""
+"""Evenly spaced keys of a shard, each representing weight keys. points: the mean size of their first blocks. latest: their last time."""
 
 SAMPLE_SIZE, DIVIDED, DECODED = 20000, 1000, 200
 """The keys in a sample, and how many of them choose a split and show the size of blocks."""
@@ -39,7 +39,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
     function: count, or first to read names only. sums: also add up the numbers.
     """
 
-    def ask(self, api):
+    def read(self, api):
         # type: (Any) -> Dict[Key, Tuple[int, Any]]
         """Return the count of each key, and its sum or None. Raises QueryFailed."""
         found, fields = {}, dict(self.fields)  # type: Dict[Key, Tuple[int, Any]], Dict[str, Any]
@@ -47,7 +47,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
             tags = tuple(sorted(pair for pair in (series.get("tags") or {}).items() if pair[1]))
             own = fields.get(series["name"], ())
             is_wanted = all(_has(tags, *test[:3]) == test[3] for test in self.where)  # a damaged index selects others too
-            for row in series.get("values") or [] if is_wanted else ():
+            for row in series["values"] if is_wanted else ():
                 sums = dict(zip(self._summed(own), row[1 + len(own) :]))
                 for (field, _type), value in zip(own, row[1:]):
                     count = value if self.function == "count" else int(value is not None)
@@ -79,7 +79,7 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
                     [u"{0}({1}{2})".format(self.function, quote(field), cast) for field, _type in fields]
                     + [u"sum({0}{1})".format(quote(field), cast) for field in self._summed(fields)]
                 ),
-                u",".join(u"{0}.{1}".format(quote(self.policy), quote(name)) for name in measurements),
+                u",".join(quote(self.policy, name) for name in measurements),
                 u"time >= {0}{2} AND time < {1}{2}".format(*period),
                 where,
             )
@@ -90,14 +90,13 @@ class Selection(collections.namedtuple("Selection", "shard database policy first
         # type: (List[Key]) -> List[Tuple[Selection, List[Key]]]
         """Return two selections that together equal this one, each with its part of the sample; none if it is a single key."""
         if len(self.fields) > 1:
-            return [(self._replace(fields=part), _having(sample, "measurement", part)) for part in _halves(self.fields)]
+            return [(self._replace(fields=part), _having(sample, "measurement", part)) for part in halves(self.fields)]
         measurement, fields = self.fields[0]
         test = _divider(sample)
         if test[2]:
             parts = [(is_in, [key for key in sample if _has(key.tags, *test) == is_in]) for is_in in (True, False)]
             return [(self._replace(where=self.where + (test + (is_in,),)), own) for is_in, own in parts]
-        halves = _halves(fields) if len(fields) > 1 else []
-        return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in halves]
+        return [(self._replace(fields=((measurement, part),)), _having(sample, "field", part)) for part in halves(fields)]
 
     def cut(self, moment):
         # type: (int) -> List[Selection]
@@ -118,8 +117,8 @@ def pattern(tests):
     positions = sorted({at for at, _characters, _is_in in tests})
     rest, may_end = u"", True
     for before, at in reversed(list(zip([-1] + positions, positions))):
-        required = [set(characters) for place, characters, is_in in tests if place == at and is_in]
-        excluded = set(u"".join(characters for place, characters, is_in in tests if place == at and not is_in))
+        required = [set(characters) for position, characters, is_in in tests if position == at and is_in]
+        excluded = set(u"".join(characters for position, characters, is_in in tests if position == at and not is_in))
         listed = set.intersection(*required) - excluded if required else excluded
         escaped = u"".join(one if one.isalnum() or one > u"\x7f" else u"\\x{0:02x}".format(ord(one)) for one in sorted(listed))
         rest = u".{{{0}}}[{1}{2}]{3}".format(at - before - 1, u"" if required else u"^", escaped, rest)
@@ -127,11 +126,6 @@ def pattern(tests):
         if may_end:
             rest = u"(?:.{{0,{0}}}$|{1})".format(at - before - 1, rest)
     return u"(?s)^" + rest
-
-
-def _halves(items):
-    # type: (Any) -> List[Any]
-    return [items[: len(items) // 2], items[len(items) // 2 :]]
 
 
 def _having(sample, attribute, pairs):
@@ -178,5 +172,5 @@ def _parse(key):
     series, _separator, field = key.partition(keys.SEPARATOR)
     measurement, pairs = keys.parse_series(series)
     tags = [(name.decode("utf-8", "replace"), value.decode("utf-8", "replace")) for name, value in pairs]
-    speakable = tuple(pair for pair in tags if not UNSPEAKABLE.search(pair[0]))
-    return Key(measurement.decode("utf-8", "replace"), speakable, field.decode("utf-8", "replace"))
+    quotable = tuple(pair for pair in tags if not UNQUOTABLE.search(pair[0]))
+    return Key(measurement.decode("utf-8", "replace"), quotable, field.decode("utf-8", "replace"))

@@ -21,7 +21,7 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.census import (
     Census,
     listed_shards,
@@ -45,15 +45,15 @@ Suspect = collections.namedtuple("Suspect", ["live", "tried", "has_other_sum"])
 
 
 class Spool(object):
-    """Questions with their non-empty answers, in an anonymous file."""
+    """Queries with their non-empty results, in an anonymous file."""
 
-    def __init__(self, directory, answered):
+    def __init__(self, directory, readings):
         # type: (str, Iterable[Tuple[Any, Dict[Any, Any]]]) -> None
         self._file = tempfile.TemporaryFile(dir=directory)  # noqa: SIM115 (open for the object's lifetime)
         self.length = 0
-        for question, answer in answered:
-            if answer:
-                pickle.dump((question, answer), self._file, 2)
+        for query, result in readings:
+            if result:
+                pickle.dump((query, result), self._file, 2)
                 self.length += 1
 
     def __iter__(self):
@@ -85,30 +85,30 @@ class Served(object):
             self._directory, self._again() if self.rounds else self._counted(self._census.take(report))
         )
 
-    def _counted(self, answered):
+    def _counted(self, readings):
         # type: (Iterable[Tuple[Any, Any]]) -> Iterator[Tuple[Any, Any]]
-        for question, answer in answered:
-            self._values += sum(count for count, _sum in answer.values()) if question.shard else 0
-            yield question, answer
+        for query, result in readings:
+            self._values += sum(count for count, _sum in result.values()) if query.shard else 0
+            yield query, result
 
     def _again(self):
         # type: () -> Iterator[Tuple[Any, Any]]
-        for question, suspects in self._pending:
-            for _question, answer in self._census.ask(question):
-                yield question, {name: answer[name] for name in suspects if name in answer}
+        for query, suspects in self._pending:
+            for _query, result in self._census.read(query):
+                yield query, {name: result[name] for name in suspects if name in result}
 
     def unneeded_shards(self):
         # type: () -> Set[str]
         """Return the shards that the next trial server can do without."""
         if not self.rounds:
             return set()
-        asked = {question._replace(fields=(), where=()) for question, _answer in self._pending if question.shard}
-        return {one.shard for one in listed_shards(self._api) if not any(overlap(one, other) for other in asked)}
+        needed = {query._replace(fields=(), where=()) for query, _result in self._pending if query.shard}
+        return {one.shard for one in listed_shards(self._api) if not any(overlap(one, other) for other in needed)}
 
     def compare(self, trial):
         # type: (Any) -> None
         self._pending = Spool(
-            self._directory, ((question, self._suspects(trial, question, live)) for question, live in self._pending)
+            self._directory, ((query, self._suspects(trial, query, live)) for query, live in self._pending)
         )
         deadline = time.time() + POLL_SECONDS
         for poll in range(POLLS):
@@ -117,17 +117,17 @@ class Served(object):
                 self._pending = Spool(self._directory, self._polled())
         self.rounds += 1
 
-    def _suspects(self, trial, question, live):
+    def _suspects(self, trial, query, live):
         # type: (Any, Any, Dict[Any, Any]) -> Dict[Any, Suspect]
         """A query that only the trial server rejects returns nothing to clients either."""
         try:
-            answer = question.ask(trial)
+            result = query.read(trial)
         except QueryFailed as failure:
             if failure.is_limit:
-                self._census.skip(question.shard, failure)
+                self._census.skip(query.shard, failure)
                 return {}
-            answer = {}
-        pairs = ((name, reading, answer.get(name, ABSENT)) for name, reading in live.items())
+            result = {}
+        pairs = ((name, reading, result.get(name, ABSENT)) for name, reading in live.items())
         return {
             name: Suspect(reading, tried, tried[0] == reading[0])
             for name, reading, tried in pairs
@@ -136,14 +136,14 @@ class Served(object):
 
     def _polled(self):
         # type: () -> Iterator[Tuple[Any, Dict[Any, Suspect]]]
-        for question, suspects in self._pending:
-            for _question, answer in self._census.ask(question):
-                readings = ((name, one, answer.get(name, ABSENT)) for name, one in suspects.items())
+        for query, suspects in self._pending:
+            for _query, result in self._census.read(query):
+                polled = ((name, one, result.get(name, ABSENT)) for name, one in suspects.items())
                 yield (
-                    question,
+                    query,
                     {
                         name: one._replace(live=now) if now[0] < one.live[0] else one
-                        for name, one, now in readings
+                        for name, one, now in polled
                         if (now == one.live if one.has_other_sum else now[0] > one.tried[0])
                     },
                 )
@@ -152,12 +152,12 @@ class Served(object):
         # type: () -> Dict[str, Any]
         """Return the comparison record. It also has the paths of the shards with losses, and the number of rounds."""
         losses = {}  # type: Dict[Tuple[str, str], Loss]
-        for question, suspects in self._pending:
+        for query, suspects in self._pending:
             for name in sorted(suspects):
-                subject = name.measurement if question.shard else name
-                losses.setdefault((question.shard, subject), Loss(question.shard, name)).add(suspects[name])
+                subject = name.measurement if query.shard else name
+                losses.setdefault((query.shard, subject), Loss(query.shard, name)).add(suspects[name])
         unit = "values" if self._level == "points" else "fields"
-        differences = [losses[place].sentence(unit) for place in sorted(losses)[:MAX_LISTED]]
+        differences = [losses[scope].sentence(unit) for scope in sorted(losses)[:MAX_LISTED]]
         before = {"shards": self._census.shards, unit: self._values}
         lost = sum(loss.values for loss in losses.values() if loss.shard)
         return {

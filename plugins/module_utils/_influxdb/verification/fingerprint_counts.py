@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import LimitError, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import alternating
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
@@ -130,8 +130,7 @@ class Contents(object):
         """
         place = (database, policy)
         if place not in self._repeated:
-            source = u".".join(quote(name) for name in place)
-            self._repeated[place] = list(self._find_repeated(database, policy, source)) if self._repeats else []
+            self._repeated[place] = list(self._find_repeated(database, policy, quote(*place))) if self._repeats else []
         return self._repeated[place]
 
     def _find_repeated(self, database, policy, source):
@@ -149,7 +148,9 @@ class Contents(object):
         # type: (str, str, str) -> Iterable[Dict[str, Any]]
         try:
             return self._client.query(u"SELECT * FROM {0}./.*/ GROUP BY * LIMIT 2".format(source), database)
-        except LimitError:
+        except QueryFailed as failure:
+            if not failure.is_limit:
+                raise
             selections = [Selection(database, policy, name, 0, LAST_TIME, ()) for name in self.of(database)]
             return (row for one in selections for row in first_rows(self._client, one, u"LIMIT 2"))
 
@@ -176,7 +177,9 @@ def count_bucket(client, contents, bucket, ends):
         try:
             rows = client.query(u"; ".join(text for _name, text in batch), bucket["database"])
             found = [(row["_name"], _numbers(fields[row["_name"]], row)) for row in rows]
-        except LimitError:
+        except QueryFailed as failure:
+            if not failure.is_limit:
+                raise
             found = [(name, _count(client, whole._replace(measurement=name), fields[name])) for name, _text in batch]
         counts.update(pair for pair in found if pair[1])
     for name, series, times in contents.repeated(bucket["database"], bucket["policy"]):

@@ -11,7 +11,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import LimitError, quote
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.selection import (
     LAST_TIME,
@@ -50,10 +50,12 @@ def count_series(client, database):
     name = database["name"]
     most = collections.Counter()  # type: Any
     for policy in database["retention_policies"]:
-        text = u"SHOW SERIES FROM {0}.{1}.".format(quote(name), quote(policy["name"]))
+        text = u"SHOW SERIES FROM {0}.".format(quote(name, policy["name"]))
         try:
             most |= _listed(client, name, [text + u"/.*/"])
-        except LimitError:
+        except QueryFailed as failure:
+            if not failure.is_limit:
+                raise
             most |= _listed(client, name, [text + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", name)])
     return dict(most)
 

@@ -13,8 +13,8 @@ import json
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE, version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY, parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import unread
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import (

@@ -11,8 +11,13 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import LimitError, literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import (
+    halves,
+    literal,
+    quote,
+    read_in_parts,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
 
 try:
@@ -65,7 +70,7 @@ class Selection(collections.namedtuple("Selection", ["database", "policy", "meas
     @property
     def source(self):
         # type: () -> str
-        return u".".join(quote(name) for name in self[:3])
+        return quote(*self[:3])
 
     def condition(self, keyword=u"AND"):
         # type: (str) -> str
@@ -91,16 +96,16 @@ def within_limits(client, selection, read):
     A part that exceeds a limit is split by series, and a single series by time. SLIMIT does not help: the server checks
     max-select-series first.
     """
-    pending = [selection]
-    while pending:
-        part = pending.pop()
-        try:
-            yield read(part)
-        except LimitError:
+
+    def split(part, failure):
+        # type: (Selection, Any) -> List[Selection]
+        if failure.is_limit and not failure.is_busy:
             smaller = (_by_series(client, part) if part is selection else []) or _halves(part)
-            if not smaller:
-                raise
-            pending.extend(reversed(smaller))
+            if smaller:
+                return smaller
+        raise failure
+
+    return read_in_parts([selection], read, split)
 
 
 def first_rows(client, selection, limits):
@@ -112,9 +117,9 @@ def first_rows(client, selection, limits):
 
 def _halves(part):
     # type: (Selection) -> List[Selection]
-    half, middle = len(part.series) // 2, (part.start + part.end) // 2000 * 1000
-    if half:
-        return [part._replace(series=part.series[:half]), part._replace(series=part.series[half:])]
+    if len(part.series) > 1:
+        return [part._replace(series=half) for half in halves(part.series)]
+    middle = (part.start + part.end) // 2000 * 1000
     return [part._replace(end=middle), part._replace(start=middle)] if part.end - part.start > SHORTEST else []
 
 

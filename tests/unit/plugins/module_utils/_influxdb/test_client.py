@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import client as influxdb_client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import (
     Response,
     Transport,
@@ -44,7 +45,7 @@ PARAMS = {
     ],
 )
 def test_names_are_quoted(name, expected):
-    assert influxdb_client.quote(name) == expected
+    assert quote(name) == expected
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
 
 SERVER = {"host": "127.0.0.1", "port": 0, "ssl": False, "username": None, "password": None, "timeout": 1, "patience": 0}

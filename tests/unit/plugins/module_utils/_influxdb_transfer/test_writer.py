@@ -279,3 +279,22 @@ def test_an_invalid_response_fails(server, text, said):
     with pytest.raises(FleetError) as caught:
         Nodes([address(server)], 0, Clock(), None).query("SHOW DATABASES")
     assert caught.value.facts["reason"] == "server" and said in str(caught.value)
+
+
+def busy_once(server):
+    responses = [{"results": [{"error": "max-concurrent-queries limit exceeded(1, 1)"}]}]
+    server.shown = lambda _statement: responses.pop() if responses else {"results": [{}]}
+
+
+@pytest.mark.parametrize("patience", [0, 60])
+def test_a_query_waits_for_a_query_slot(server, patience):
+    clock = Clock()
+    busy_once(server)
+    assert Nodes([address(server)], patience, clock, clock.sleep).query("SHOW DATABASES") == []
+    assert clock.slept == [0.05]
+
+
+def test_a_busy_node_does_not_end_the_wait_for_hinted_handoff(server):
+    clock = Clock()
+    busy_once(server)
+    assert Nodes([address(server)], 60, clock, clock.sleep).await_handoff()
