@@ -49,6 +49,7 @@ action_groups:
     - fleet_plan
     - fleet_report
     - fleet_status
+    - fleet_step
     - haproxy_config_info
     - haproxy_info
     - haproxy_server

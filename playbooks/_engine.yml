@@ -11,7 +11,7 @@
     - name: Collect the node's settings
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: wish
+        tasks_from: settings
 
 - name: Validate settings and packages
   hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
@@ -23,7 +23,7 @@
     - name: Start the run
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: ask
+        tasks_from: validate
         rolespec_validate: false
 
 - name: Run preflight checks

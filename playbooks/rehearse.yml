@@ -11,7 +11,7 @@
     - name: Collect the node's settings
       ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: wish
+        tasks_from: settings
       vars:
         fleet_path: influxdb
 

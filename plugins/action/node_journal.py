@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import ARGUMENTS, mask_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
 
 COLORS = {"ok": C.COLOR_OK, "failed": C.COLOR_ERROR, "skipped": C.COLOR_SKIP, "note": C.COLOR_VERBOSE}
 
@@ -43,8 +44,7 @@ class ActionModule(ActionBase):
 
 def current_timeline(known: Mapping[str, Any], run_id: str) -> list[dict[str, Any]]:
     """Return the timeline so far. A fact cache may still hold the one of an earlier run."""
-    kept = known.get("ansible_facts", {}).get("fleet_timeline") or []
-    return [dict(phase) for phase in kept if phase.get("run_id") == run_id]
+    return [dict(phase) for phase in latest_timeline(known) if phase.get("run_id") == run_id]
 
 
 def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) -> tuple[list[dict[str, Any]], float]:

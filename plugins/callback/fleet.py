@@ -140,7 +140,7 @@ class CallbackModule(Default):
             return
         self._handle_warnings(result._result)
         self._track_phase(result)
-        if result._task.action == "dbfleet.upgrade.fleet_report":
+        if "quiet" in result._result:  # the result of fleet_report
             self._report_pending = bool(result._result.get("quiet"))
             self._reported = not self._report_pending
             self._rescued.clear()

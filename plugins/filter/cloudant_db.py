@@ -38,7 +38,7 @@ _value:
 
 FUNCTIONS = {
     "_deprecated.functions": ("chain",),
-    "_engine.inventory": ("members",),
+    "_node.inventory": ("members",),
     "_products.cloudant_db.balancers": ("loop_items", "of_checks", "of_leaving", "without_login"),
     "_products.cloudant_db.compatibility": ("behavior_findings", "engine_findings", "of_start"),
     "_products.cloudant_db.configuration": ("listens_at", "of_configuration", "of_defaults", "ready", "setting"),
@@ -58,7 +58,7 @@ FUNCTIONS = {
     "_products.cloudant_db.verification": ("difference_message", "fingerprint", "proved", "unaccepted"),
     "_products.cloudant_db.weatherreport": ("of_weather",),
     "_node.changes": ("read_note",),
-    "_node.checks": ("of_way_back",),
+    "_node.checks": ("of_way_back=rollback_package_findings",),
     "_products.cloudant.copies": ("compared",),
     "_deprecated.cloudant": (
         "changed_security",

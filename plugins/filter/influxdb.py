@@ -37,7 +37,7 @@ _value:
 """
 
 FUNCTIONS = {
-    "_deprecated.functions": ("copies_id",),
+    "_deprecated.functions": ("asked_again", "copies_id"),
     "_products.influxdb.indexes": (
         "rollback_index_findings",
         "storage",
@@ -53,18 +53,22 @@ FUNCTIONS = {
         "ready",
     ),
     "_products.influxdb.node": (
-        "asked",
-        "asked_again",
-        "asked_for_names",
+        "asked=add_server_info",
+        "asked_for_names=extra_queries",
         "config_path",
         "configured",
         "has_raft",
         "served_from",
-        "why_not",
+        "why_not=version_mismatch",
     ),
-    "_products.influxdb.preflight": ("preflight", "rehearsed", "with_copies"),
-    "_products.influxdb.rollback": ("kept", "lost_on_the_way_back", "unproved"),
-    "_products.influxdb.summaries": ("compared", "config_summary", "summary"),
+    "_products.influxdb.preflight": ("preflight=node_findings", "rehearsed", "with_copies"),
+    "_products.influxdb.rollback": (
+        "kept=rollback_state",
+        "lost_on_the_way_back=metadata_loss_findings",
+        "unproved=unverified_change",
+    ),
+    "_products.influxdb.summaries": ("config_summary", "summary"),
+    "_node.query_record": ("compared=query_record",),
     "_products.influxdb.verification": (
         "combined",
         "data_findings",

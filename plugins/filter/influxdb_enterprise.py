@@ -86,7 +86,7 @@ FUNCTIONS = {
         "downtime",
         "swaps",
     ),
-    "_node.checks": ("of_way_back",),
+    "_node.checks": ("of_way_back=rollback_package_findings",),
 }
 
 

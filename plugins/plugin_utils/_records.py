@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The records that roles keep in facts and pass to filters.
+"""The records that steps keep in facts.
 
 Ansible passes plain dictionaries, so only mypy checks these types. A record that is built in steps has total=False.
 """
@@ -14,6 +14,9 @@ from typing import Any, Literal, TypedDict
 
 Facts = Mapping[str, Any]
 """Any other mapping, usually a module's result, whose keys the module documents."""
+
+Result = dict[str, Any]
+"""The result of a module, or its arguments."""
 
 HostVars = Mapping[str, Facts]
 """The variables of each host, by name."""

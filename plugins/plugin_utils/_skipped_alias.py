@@ -12,14 +12,13 @@ from __future__ import annotations
 from typing import Any
 
 from ansible.plugins.action import ActionBase
-from ansible.release import __version__
 
-CORE = tuple(int(part) for part in __version__.split(".")[:2])
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.executor import ANSIBLE_CORE
 
 
 def with_alias(result: dict[str, Any], task: Any) -> dict[str, Any]:
     """Return the result, with the alias if it is harmless for this task."""
-    harmless = CORE < (2, 21) and not task.failed_when and not task.changed_when
+    harmless = ANSIBLE_CORE < (2, 21) and not task.failed_when and not task.changed_when
     return {**result, "skipped": result["not_compared"]} if harmless and "not_compared" in result else result
 
 

@@ -16,12 +16,12 @@ from conftest import LAB, Fleet, Run, task
 from dbfleet_lab.shell import PATIENCE
 
 MARKS = [
-    pytest.param(task("fleet", "Read the package"), id="ask"),
-    pytest.param(task("influxdb", "Inspect the package, service, processes and default directories"), id="detect"),
-    pytest.param(task("influxdb", "Check that a rollback package is available"), id="preflight"),
+    pytest.param(task("fleet", "Select the hosts, validate their settings and read the packages"), id="ask"),
+    pytest.param(task("influxdb", "Inspect the package, service, configuration, server and shards"), id="detect"),
+    pytest.param(task("influxdb", "Check the service, configuration, packages and data"), id="preflight"),
     pytest.param(task("fleet", "Plan"), id="plan"),
     pytest.param(task("influxdb", "Test that the version starts with the configuration"), id="stage"),
-    pytest.param(task("influxdb", "Take the fingerprint"), id="backup"),
+    pytest.param(task("influxdb", "Record the service and the data for the verification"), id="backup"),
     pytest.param(task("influxdb", "Swap to the target version"), id="upgrade", marks=pytest.mark.sample),
     pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
     pytest.param(task("fleet", "Report"), id="report"),

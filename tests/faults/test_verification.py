@@ -105,7 +105,7 @@ def test_a_budget_that_cuts_the_baseline_short_prevents_the_restart(fleet):
 def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):
     one, _file = with_corrections(fleet)
     run = one.start()
-    wait_until("the swap has ended", lambda: task("influxdb", "Record the swap result") in run.text)
+    wait_until("the swap has ended", lambda: task("influxdb", "Fail unless the new version is running") in run.text)
     run.kill()
     recovered = one.run(playbook="recover")
     assert recovered.code == 0, recovered.text

@@ -98,7 +98,7 @@ def names(root):
     for name, values in plugins(root, "filter").items():
         found.add(f"filter {name}")
         for functions in values.get("FUNCTIONS", {}).values():
-            found.update(f"filter {name} function {function}" for function in functions)
+            found.update(f"filter {name} function {function.partition('=')[0]}" for function in functions)
     for role, entry_points in roles(root).items():
         for entry_point, spec in entry_points.items():
             if (root / "roles" / role / "tasks" / f"{entry_point}.yml").is_file():

@@ -10,6 +10,10 @@ import re
 from importlib import import_module
 from pathlib import Path
 
+import yaml
+
+from ansible_collections.dbfleet.upgrade.plugins.action.fleet_step import STEPS
+
 ROOT = Path(__file__).resolve().parents[2]
 
 
@@ -34,10 +38,28 @@ def test_every_filter_function_that_is_called_exists():
         for call in re.findall(r"""dbfleet\.upgrade\.(\w+)(?:\(|',)\s*['"](\w+)""", file.read_text(encoding="utf-8"))
     }
     listed = {
-        (file.stem, function)
+        (file.stem, function.partition("=")[0])
         for file in ROOT.glob("plugins/filter/[!_]*.py")
         for names in import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}").FUNCTIONS.values()
         for function in names
     }
-    assert ("influxdb", "preflight") in calls
     assert calls - listed == set()
+
+
+def test_the_tasks_name_exactly_the_steps_that_exist():
+    text = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob("roles/*/tasks/*.yml"))
+    assert sorted(set(re.findall(r"fleet_step: \{step: ([\w.]+)\}", text))) == sorted(STEPS)
+
+
+def tasks_in(items):
+    for task in items:
+        yield task
+        yield from tasks_in([*task.get("block", ()), *task.get("rescue", ()), *task.get("always", ())])
+
+
+def test_no_step_is_repeated_by_its_task():
+    """Before ansible-core 2.21, its facts would be cached and rank below those of set_fact."""
+    tasks = [task for file in ROOT.glob("roles/*/tasks/*.yml") for task in tasks_in(yaml.safe_load(file.read_bytes()))]
+    steps = [task for task in tasks if "dbfleet.upgrade.fleet_step" in task]
+    assert steps
+    assert [task["name"] for task in steps if {"loop", "until"} & set(task)] == []

@@ -20,19 +20,20 @@ PACKAGE = "ansible_collections.dbfleet.upgrade.plugins.plugin_utils"
 
 
 def dispatcher(modules: Mapping[str, Sequence[str]]) -> Callable[..., Any]:
-    """Return a filter that calls a function by name. modules lists the function names of each module.
+    """Return a filter that calls a function by name. modules lists each module's functions, as NAME or as RELEASED=CURRENT.
 
     Modules are imported on first use, because Ansible loads all filters of a collection for every task that uses one.
     """
-    module_of = {name: module for module, names in modules.items() for name in names}
+    homes = {
+        name.partition("=")[0]: (module, name.rpartition("=")[2]) for module, names in modules.items() for name in names
+    }
 
     def apply(value: Any, function: str, *arguments: Any) -> Any:
-        if function not in module_of:
-            raise AnsibleFilterError(
-                f"There is no function {function}. Expected one of: {', '.join(sorted(module_of))}."
-            )
+        if function not in homes:
+            raise AnsibleFilterError(f"There is no function {function}. Expected one of: {', '.join(sorted(homes))}.")
+        module, name = homes[function]
         try:
-            return getattr(import_module(f"{PACKAGE}.{module_of[function]}"), function)(value, *arguments)
+            return getattr(import_module(f"{PACKAGE}.{module}"), name)(value, *arguments)
         except FleetError as error:
             raise AnsibleFilterError(str(error)) from error
 

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.records import InfluxNode
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import kept
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import rollback_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
 
@@ -37,8 +37,13 @@ def copies_id(node: InfluxNode, plan_node: Facts) -> str:
     """Return the backup id of the planned or the last upgrade, or "none"."""
     if plan_node["state"] == "upgrade":
         return str(plan_node["backup_id"])
-    last = kept(node)["last"]
+    last = rollback_state(node)["last"]
     return last["id"] if last else "none"
+
+
+def asked_again(node: InfluxNode, info: Facts) -> InfluxNode:
+    """Update the node with a new result of influxdb_info, unless the query failed."""
+    return {**node, "server": info} if "version" in info else node
 
 
 def turn(plan: Facts, name: str) -> list[str]:

@@ -14,7 +14,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import nu
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import cluster_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
     Finding,
@@ -24,9 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
 
-from .footprint import footprint
 from .hooks import configured
-from .inventory import cluster_of
 from .packages import moves
 
 LOST = "the connection was lost while the node was inspected"
@@ -79,6 +79,15 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "reachable": seen,
         "reason": "" if seen else str(facts.get("fleet_unreachable") or LOST),
     }
+
+
+def footprint(facts: Facts) -> list[str]:
+    """List what an upgrade installs, edits, starts or leaves besides the package. docs/security.md has the reasons."""
+    product = BY_ROLE.get(facts.get("fleet_role") or "")
+    return [
+        "Keeps its state, backups and packages in the state directory (fleet_state_dir)",
+        *(product.footprint(facts) if product else ()),
+    ]
 
 
 def _rollback_removed(facts: Facts, version: str) -> bool:

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import clusters
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
     Finding,
@@ -26,7 +27,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 
-from .inventory import clusters
 from .settings import requested
 
 

@@ -9,7 +9,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+INSTALLATIONS = [
+    {
+        "name": one.label,
+        "role": product.name,
+        "before": one.before,
+        "product": {"package": one.package, "program": one.program, "service": one.service},
+    }
+    for product in PRODUCTS
+    for one in product.installations
+]
 
 
 def inspection_options(products: Sequence[Facts], host: Facts, own: Facts, effective: Facts) -> dict[str, Any]:

@@ -63,5 +63,15 @@ def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
         }
     if "outcome" not in node and entry.get("state") == "nothing" and is_verified(facts):
         node["outcome"] = nothing_to_do(entry)
-    node["timeline"] = list((facts.get("ansible_facts") or {}).get("fleet_timeline") or [])
+    node["timeline"] = latest_timeline(facts)
     return node
+
+
+def latest_timeline(facts: Facts) -> list[Facts]:
+    """Return fleet_timeline. A task of node_journal leaves it in ansible_facts, and a step in a variable."""
+    timelines = [list(source.get("fleet_timeline") or ()) for source in (facts.get("ansible_facts") or {}, facts)]
+    return max(timelines, key=_event_times)
+
+
+def _event_times(timeline: Sequence[Facts]) -> list[float]:
+    return sorted((phase[key] for phase in timeline for key in ("started", "ended") if phase.get(key)), reverse=True)

@@ -41,23 +41,6 @@ def nothing_to_do(plan_node: Facts) -> Outcome:
     return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it responds."}
 
 
-def plan_node(plan: Facts, name: str) -> dict[str, Any]:
-    """Return the plan's entry of one node."""
-    return next(dict(node) for node in plan["nodes"] if node["name"] == name)
-
-
-def turn(plan: Facts, name: str) -> list[str]:
-    """Return the nodes of a cluster that change together with name, including name, in the plan's order."""
-    own = plan_node(plan, name)
-    same = ("cluster", "state", "wave")
-    return [node["name"] for node in plan["nodes"] if all(node[key] == own[key] for key in same)]
-
-
-def behind(hosts: Sequence[str], hostvars: HostVars, step: str) -> list[str]:
-    """Return the hosts that have not reached a step of a joint change."""
-    return [host for host in hosts if step not in hostvars[host]["fleet_steps"]]
-
-
 def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     """Return the hosts on which staging or a repeated hook failed."""
     return [host for host in hosts if not hostvars[host].get("fleet_ready") or hostvars[host].get("fleet_hooks_failed")]

@@ -34,14 +34,14 @@ def blocking_findings(findings: Sequence[Finding], accept: Any) -> list[Finding]
     ]
 
 
-def speaking_against(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
+def blocker_messages(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
     """Return the findings that stop a change, as sentences."""
     return [
         f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in blocking_findings(findings, accept)
     ]
 
 
-def of_way_back(package: Facts) -> list[Finding]:
+def rollback_package_findings(package: Facts) -> list[Finding]:
     """Return the finding if there is no rollback package; package is the result of node_package or fleet_package for it."""
     if "source" in package:
         return []

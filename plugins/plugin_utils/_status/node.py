@@ -10,7 +10,7 @@ from typing import Any, TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.instances import entry_error
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary, Recovery
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
@@ -40,8 +40,8 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     summary: NodeSummary = facts["fleet_node"]
     kept: Recovery = facts["fleet_kept"]
     role = facts["fleet_role"]
-    if summary and role == "influxdb_enterprise" and (error := entry_error(facts[f"{role}_node"], facts)):
-        summary, failure = {}, {"msg": f"{error['message']}. What to do: {error['remedy']}"}
+    if summary and (error := BY_ROLE[role].inventory_error(facts)):
+        summary, failure = {}, {"msg": error}
     product, version = summary.get("product", ""), summary.get("version") or ""
     node: Any = facts[f"{role}_node"] if summary else {}
     health, health_detail = _health(role, node) if summary else _undetected(state, failure)
@@ -73,25 +73,7 @@ def _undetected(state: Facts, failure: Facts) -> tuple[str, str]:
 def _health(role: str, node: Facts) -> tuple[str, str]:
     if not node["service"]["active"] and not node.get("server"):
         return "down", f"The service {node['service']['name']} is not running"
-    if role == "cloudant_lb":
-        problem = "The load balancer is out of service" if node["mark"] else node["config_error"]
-    elif role == "influxdb_enterprise":
-        if not node["member"]:
-            return "unknown", " ".join(node["problems"]) or "The cluster does not list this node"
-        problem = " ".join(node["problems"])
-    elif not node["server"]:
-        return "unknown", str(node.get("config_error") or node["api"]["message"] or "The API did not respond")
-    else:
-        problem = _couchdb_problem(node["server"]) if role == "cloudant_db" else ""
-    return ("degraded", problem) if problem else ("ok", "")
-
-
-def _couchdb_problem(server: Facts) -> str:
-    if server["up"]["code"] != 200:
-        return f"/_up returns {server['up']['code']} {server['up']['status']}"
-    members = server["membership"]
-    missing = sorted(set(members["cluster_nodes"]) - set(members["all_nodes"]))
-    return f"Not connected to {', '.join(missing)}" if missing else ""
+    return BY_ROLE[role].health(node)
 
 
 def _rollback(kept: Recovery, state: Facts, node: NodeInfo) -> tuple[str, str]:

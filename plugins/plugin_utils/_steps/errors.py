@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
@@ -35,7 +35,7 @@ def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
     return f"The {hook} hook failed at '{task}': {'the output is hidden by no_log.' if hidden else reason(result)}"
 
 
-def unseen(result: Facts, task: str = "") -> Finding:
+def inspection_finding(result: Facts, task: str = "") -> Finding:
     """Return the finding for a node that could not be inspected. The task is named if its result has no reason."""
     reason_id = result.get("reason")
     problem, remedy = split_remedy(reason(result))
@@ -45,3 +45,11 @@ def unseen(result: Facts, task: str = "") -> Finding:
         "message": f"{problem}." if reason_id else f"{task}: {problem}.",
         "remedy": remedy or "Fix this error and run again",
     }
+
+
+class ModuleError(FleetError):
+    """The failure of a module that a step called. The step's task fails with the module's result."""
+
+    def __init__(self, result: Facts) -> None:
+        super().__init__(reason(result))
+        self.facts = dict(result)

@@ -1,9 +1,9 @@
 ---
 argument_specs:
-  wish:
+  settings:
     short_description: Collect a node's settings and reset the facts of earlier runs
     description:
-      - Sets C(fleet_wish) without connecting to the node.
+      - Sets C(fleet_request) without connecting to the node.
     author: dbfleet contributors
     options: &options
       fleet_direction:
@@ -174,7 +174,7 @@ argument_specs:
       - Needs the linear strategy, and a play that lists its hosts in the order of C(fleet_queue).
     author: dbfleet contributors
     options: *options
-  ask:
+  validate:
     short_description: Start a run (on the controller)
     description:
       - Runs C(start) and writes a provisional report. Invalid input fails the run before any node is contacted.
@@ -341,4 +341,14 @@ argument_specs:
     short_description: Report the status of the nodes
     description:
       - Changes nothing on the nodes. Sets C(fleet_status), prints a table and writes C(status.json).
+    options: *options
+
+  wish:
+    author: dbfleet contributors
+    short_description: The former name of C(settings) (deprecated)
+    options: *options
+
+  ask:
+    author: dbfleet contributors
+    short_description: The former name of C(validate) (deprecated)
     options: *options

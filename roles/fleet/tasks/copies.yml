@@ -1,5 +1,3 @@
-# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Deprecated entry point: use node_copies with its option attempt.
 - name: Check whether an earlier attempt used the backup directory

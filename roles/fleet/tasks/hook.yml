@@ -22,17 +22,4 @@
         detail: "{{ fleet_wish.hooks[fleet_hook] }}"
   rescue:
     - name: Record the failure of the hook
-      ansible.builtin.set_fact:
-        fleet_outcome: "{{ fleet_outcome | dbfleet.upgrade.fleet('after_hook_failure', fleet_hook, __fleet_hook_error) }}"
-        fleet_hooks_failed: "{{ fleet_hooks_failed + [fleet_hook] }}"
-      vars:
-        __fleet_hook_error: "{{ ansible_failed_result | dbfleet.upgrade.fleet('hook_reason', fleet_hook,
-          ansible_failed_task.name or ansible_failed_task.action, ansible_failed_task.no_log) }}"
-
-    - name: Show the failure of the hook
-      dbfleet.upgrade.node_journal:
-        run_id: "{{ __fleet_run.id }}"
-        phase: "{{ fleet_hook }}"
-        state: failed
-        detail: "{{ fleet_wish.hooks[fleet_hook] }}"
-        write: false
+      dbfleet.upgrade.fleet_step: {step: fleet.record_hook_failure}

@@ -1,14 +1,19 @@
 ---
+- name: Select the peers
+  dbfleet.upgrade.fleet_step: {step: fleet.select_peers}
+
 # Two runs that lock at the same moment see each other. The later run gives up, and the earlier one waits for that.
 - name: Read the locks of the peers
   dbfleet.upgrade.node_lock:
-    state_dir: "{{ __fleet_inspection.state_dir }}"
+    state_dir: "{{ item.state_dir }}"
     run_id: "{{ __fleet_run.id }}"
     # A long backup does not renew the lock, so silence must not count as the end of another controller's run.
     ttl: 1000000000
     break_lock: "{{ fleet_break_lock | bool }}"
   delegate_to: "{{ item.name }}"
-  loop: "{{ __fleet_peers }}"
+  loop: "{{ fleet_checked_peers }}"
+  loop_control:
+    label: "{{ item.name }}"
   register: __fleet_peer_locks
   until: not fleet_entered or __fleet_peer_locks.held_by.run_id | default('') <= __fleet_run.id
   retries: 24
@@ -20,6 +25,19 @@
   ignore_unreachable: true
 
 - name: Read the state of the peers
-  ansible.builtin.import_tasks: inspect_products.yml
-  vars:
-    __fleet_inspected: "{{ __fleet_peers }}"
+  dbfleet.upgrade.node_info:
+    package: "{{ item.package }}"
+    program: "{{ item.program }}"
+    service: "{{ item.service }}"
+    others: "{{ item.others }}"
+    state_dir: "{{ item.state_dir }}"
+  delegate_to: "{{ item.name }}"
+  loop: "{{ fleet_checked_peers }}"
+  loop_control:
+    label: "{{ item.name }}"
+  register: __fleet_peer_states
+  failed_when: false
+  ignore_unreachable: true
+
+- name: Check that the peers are idle and healthy
+  dbfleet.upgrade.fleet_step: {step: fleet.judge_peers}

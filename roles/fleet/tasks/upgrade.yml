@@ -1,25 +1,12 @@
 ---
-# Decided once, so that the deadline cannot split nodes that change together.
-- name: Check the deadline
-  ansible.builtin.set_fact:
-    fleet_wave_timing: "{{ fleet_plan_node.wave | dbfleet.upgrade.fleet('wave_timing', __fleet_settings, now().timestamp()) }}"
+- name: Start the wave, unless the deadline has passed
+  dbfleet.upgrade.fleet_step: {step: fleet.start_wave}
   run_once: true
   delegate_to: localhost
   delegate_facts: true
 
 - name: Check that the earlier nodes succeeded
-  ansible.builtin.set_fact:
-    fleet_entered: true
-    # A comparison made before the change says nothing about the change.
-    fleet_fingerprint: {}
-    fleet_service: {}
-    fleet_outcome: "{{ fleet_plan_node | dbfleet.upgrade.fleet('held', hostvars, hostvars['localhost'].fleet_wave_timing.late) }}"
-
-- name: Announce the wave
-  ansible.builtin.debug:
-    msg: "Wave {{ fleet_plan_node.wave }} of {{ __fleet_plan.waves | length }}: {{ __fleet_plan.waves[fleet_plan_node.wave - 1] | join(', ') }}"
-  when: not hostvars['localhost'].fleet_wave_timing.late
-  run_once: true
+  dbfleet.upgrade.fleet_step: {step: fleet.enter}
 
 - name: Wait for the soak time, and check the node's peers
   ansible.builtin.include_tasks: gate.yml
@@ -27,10 +14,39 @@
     - fleet_outcome | length == 0
     - fleet_peers | length > 0 or hostvars['localhost'].fleet_wave_timing.soak > 0
 
-- name: Upgrade the node
-  ansible.builtin.include_tasks: upgrade_node.yml
-  when: fleet_outcome | length == 0 and __fleet_run.direction == 'upgrade'
+- name: Run the hooks before the change
+  ansible.builtin.include_tasks: hooks_before.yml
+  when: fleet_hook_files | length > 0 and __fleet_started
 
-- name: Undo the node's last change
-  ansible.builtin.include_tasks: undo_node.yml
-  when: fleet_outcome | length == 0 and __fleet_run.direction != 'upgrade'
+- name: Upgrade the node
+  when: __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed
+  block:
+    - name: Run the phases
+      ansible.builtin.include_tasks: phase.yml
+      loop: "{{ fleet_phases }}"
+      loop_control:
+        loop_var: fleet_phase
+
+    - name: Require a complete comparison without differences
+      dbfleet.upgrade.fleet_step: {step: fleet.finish_phases}
+
+    - name: Run the after_node hook
+      ansible.builtin.include_tasks: hook.yml
+      when: fleet_hook_files.after_node is defined and not fleet_waiting
+      vars:
+        fleet_hook: after_node
+
+    - name: Record that the node is finished, or waits for the user
+      dbfleet.upgrade.fleet_step: {step: fleet.record_success}
+
+  rescue:
+    - name: Record the failure
+      dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
+
+- name: Roll back the node
+  ansible.builtin.include_tasks: rollback_node.yml
+  when: fleet_outcome | length == 0
+
+- name: Run the remaining hooks
+  ansible.builtin.include_tasks: hooks_final.yml
+  when: fleet_hook_files | length > 0 and __fleet_started

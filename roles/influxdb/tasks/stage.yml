@@ -1,27 +1,24 @@
 ---
-- name: Save the verdict of an earlier, unverified change
-  ansible.builtin.include_tasks: save_earlier_verdict.yml
-  when: influxdb_unproved | length > 0
-
 - name: Stage the target and rollback packages
-  ansible.builtin.import_role:
-    name: dbfleet.upgrade.fleet
-    tasks_from: packages
-    rolespec_validate: false
-  vars:
-    fleet_change:
-      name: "{{ influxdb_package }}"
-      from: "{{ influxdb_node.version }}"
-      sha256: "{{ influxdb_offer.sha256 | default('') }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb.stage_packages}
 
 - name: Start the old version if a newer one was installed over raft.db
-  ansible.builtin.include_tasks: start_old_version.yml
-  when: influxdb_node.trap | length > 0
+  dbfleet.upgrade.fleet_step: {step: influxdb.start_old_version}
+  when: influxdb_node.installed_over_raft | length > 0
 
-- name: Stage the configuration
-  ansible.builtin.include_tasks: stage_config.yml
+- name: Prepare a change that has not begun
   when: influxdb_node.resume is none
+  block:
+    - name: Stage the new configuration
+      dbfleet.upgrade.fleet_step: {step: influxdb.stage_config}
 
-- name: Try the restart
-  ansible.builtin.include_tasks: trial_stage.yml
-  when: influxdb_tries | bool
+    - name: Test that the version starts with the configuration
+      dbfleet.upgrade.fleet_step: {step: influxdb.test_start}
+
+    - name: Stage influx_tsm, and rehearse the conversion of b1 and bz1 shards
+      dbfleet.upgrade.fleet_step: {step: influxdb.stage_converter}
+      when: influxdb_convert_shards | bool and influxdb_node.shards.b1 | length > 0
+
+    - name: Try the restart on a clone, and compare it with the live server
+      dbfleet.upgrade.fleet_step: {step: influxdb.try_restart}
+      when: influxdb_tries

@@ -1,6 +1,11 @@
 ---
+# One operation on the node: install, stop, take the snapshot, convert the metastore and shards if needed, and start.
 - name: Swap to the target version
-  ansible.builtin.import_tasks: swap.yml
+  dbfleet.upgrade.fleet_step: {step: influxdb.swap}
+
+- name: Repeat the backup and the swap if the metadata or a shard changed in between
+  ansible.builtin.include_tasks: retry.yml
+  when: influxdb_retries
 
 - name: Fail unless the new version is running
   ansible.builtin.fail:

@@ -1,10 +1,8 @@
-# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-# SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Load the fleet defaults
   ansible.builtin.include_role:
     name: dbfleet.upgrade.fleet
-    tasks_from: wish
+    tasks_from: settings
     public: true
     rolespec_validate: false
   vars:
@@ -12,14 +10,18 @@
 
 - name: Rehearse the node
   block:
-    - name: Inspect the node
-      ansible.builtin.import_tasks: detect.yml
+    - name: Select the node's package
+      dbfleet.upgrade.fleet_step: {step: influxdb_rehearse.select_package}
+
+    - name: Detect InfluxDB
+      ansible.builtin.include_role:
+        name: dbfleet.upgrade.influxdb
+        tasks_from: detect
+        public: true
 
     - name: Run the trial
       ansible.builtin.include_tasks: trial.yml
+
   rescue:
     - name: Record the failure
-      ansible.builtin.set_fact:
-        fleet_outcome:
-          status: "{{ 'failed' if fleet_entered else 'refused' }}"
-          reason: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+      dbfleet.upgrade.fleet_step: {step: influxdb_rehearse.record_failure}

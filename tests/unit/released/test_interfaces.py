@@ -37,4 +37,6 @@ def test_every_listed_filter_function_exists():
     for name, constants in interfaces.plugins(ROOT, "filter").items():
         for module, functions in constants.get("FUNCTIONS", {}).items():
             home = import_module(f"ansible_collections.dbfleet.upgrade.plugins.plugin_utils.{module}")
-            assert [function for function in functions if not hasattr(home, function)] == [], f"{name}: {module}"
+            assert [function for function in functions if not hasattr(home, function.rpartition("=")[2])] == [], (
+                f"{name}: {module}"
+            )

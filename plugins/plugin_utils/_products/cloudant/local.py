@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
@@ -182,3 +182,8 @@ def not_in_sync(compared: Facts, limit: int) -> str:
         f" Known to some nodes only: {maps or 'none'}. Waiting jobs: {compared['jobs']}. What to do: look for mem3_sync in the logs"
         " of the nodes, and run again"
     )
+
+
+def installer_footprint() -> Iterator[str]:
+    yield "Runs the vendor's uninstaller and installer, which leave /root/cloudant and regenerate the configuration"
+    yield "Runs them from a temporary directory in /usr/lib/dbfleet, if /tmp or the state directory is mounted noexec"

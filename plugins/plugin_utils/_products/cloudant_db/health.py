@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, speaking_against
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
@@ -117,4 +117,4 @@ def rejoin_errors(cluster: Facts, version: str) -> list[str]:
     node = (cluster.get("nodes") or [cluster])[0]
     if error := not_as_wanted(node, version):
         return [error]
-    return speaking_against(of_cluster(cluster, [node["name"]]), [])
+    return blocker_messages(of_cluster(cluster, [node["name"]]), [])

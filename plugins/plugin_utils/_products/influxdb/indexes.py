@@ -37,9 +37,11 @@ def index_findings(node: Server, target: str) -> list[Finding]:
     return found + _rebuild(node, node["version"], target, "info")
 
 
-def rollback_index_findings(node: Server, kept: Recovery, direction: str, check: Facts | None = None) -> list[Finding]:
+def rollback_index_findings(
+    node: Server, recovery: Recovery, direction: str, check: Facts | None = None
+) -> list[Finding]:
     """Return the findings for a rollback or recovery. check is the result of influxdb_data_check, without which none blocks it."""
-    change = kept["unfinished"] or (kept["last"] if direction == "rollback" else None)
+    change = recovery["unfinished"] or (recovery["last"] if direction == "rollback" else None)
     if not change:
         return []
     old, new = change["source"], change["target"]

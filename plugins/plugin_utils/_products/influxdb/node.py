@@ -88,7 +88,7 @@ def served_from(node: InfluxNode, folders: Facts, info: Facts) -> bool:
     return seen == named and bool(folders["shards"] or not info.get("shards"))
 
 
-def asked(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> InfluxNode:
+def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> InfluxNode:
     """Add the results of influxdb_info and influxdb_shard_info to the node. Either may be None or a failure.
 
     old is the version of fleet_rollback_package, or "". options holds backup_kind and convert_shards.
@@ -105,8 +105,10 @@ def asked(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, 
         "meta_db": files["meta"],
         "peers": files["peers"],
     }
-    node["trap"] = {} if server else _installed_over_raft(node, old)
-    if (server and not node["resume"]) or node["trap"]:  # an interrupted change is planned from its source
+    node["installed_over_raft"] = {} if server else _installed_over_raft(node, old)
+    if (server and not node["resume"]) or node[
+        "installed_over_raft"
+    ]:  # an interrupted change is planned from its source
         node["version"] = server["version"] if server else old
     if shards and shards.get("formats"):
         node["shards"] = {
@@ -133,17 +135,12 @@ def _installed_over_raft(node: InfluxNode, old: str) -> dict[str, str]:
     return {"installed": node["version"], "swap": f"{REVIVAL}{old}"} if blocked and has_raft(old) else {}
 
 
-def asked_for_names(node: InfluxNode) -> list[str]:
+def extra_queries(node: InfluxNode) -> list[str]:
     """Return the extra gather items for versions that hide some measurements after a restart."""
     return ["measurements"] if node["version"] and release(node["version"]) < NAMES_KEPT_SINCE else []
 
 
-def asked_again(node: InfluxNode, info: Facts) -> InfluxNode:
-    """Update the node with a new result of influxdb_info, unless the query failed."""
-    return {**node, "server": info} if "version" in info else node
-
-
-def why_not(info: Facts, wanted: str) -> str:
+def version_mismatch(info: Facts, wanted: str) -> str:
     """Return an error unless the result of influxdb_info reports the wanted version; otherwise ""."""
     if "version" not in info:
         return f"The server does not respond correctly: {info.get('msg') or 'no reason was given'}"

@@ -43,24 +43,24 @@ SYMPTOMS = (
 """Findings of any server that cannot start. These checks are repeated once the old version runs."""
 
 
-def preflight(
-    node: InfluxNode, target: str, offer: Facts, merged: Facts, rollback_package: Facts, direction: str = "upgrade"
+def node_findings(
+    node: InfluxNode, target: str, candidate: Facts, merged: Facts, rollback_package: Facts, direction: str = "upgrade"
 ) -> list[Finding]:
     """Return all findings for a node.
 
-    offer describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
+    candidate describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
     change skips the checks, because its service may be down.
     """
     if direction != "upgrade":
         return [] if node["resume"] else _rollback_findings(node)
     if node["resume"]:
         return _resumable(node["resume"], target)
-    if node["trap"]:
+    if node["installed_over_raft"]:
         facts: InfluxNode = {**node, "rollback": _rollback_source(node, rollback_package), "config_findings": []}
         return _without_symptoms(check(facts, target))
     if parse(node["version"]) is None:  # the planner refuses an unknown version
         return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
-    if is_current(node, target, offer):
+    if is_current(node, target, candidate):
         return (
             _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target) + reverted_findings(node)
         )
@@ -72,7 +72,7 @@ def preflight(
     else:
         known["config_error"] = node["config_error"] or merged.get("msg")
     return [
-        *of_repositories(offer),
+        *of_repositories(candidate),
         *of_restart(node["service"]),
         *_restart_findings(node),
         *_without_symptoms(check(known, target)),

@@ -32,7 +32,7 @@ class InfluxNode(Server, total=False):
     raft_db: bool  # the file exists
     meta_db: bool
     peers: list[str]  # the members of a 0.10 or 0.11 cluster
-    trap: dict[str, str]  # installed and swap, if a newer version was installed over raft.db
+    installed_over_raft: dict[str, str]  # installed and swap, if a newer version was installed over raft.db
     reverted: list[Facts]  # the settings that a rollback by an earlier release undid
     backup_kind: str
     convert_shards: bool

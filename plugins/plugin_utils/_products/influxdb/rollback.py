@@ -25,7 +25,7 @@ from .records import InfluxNode
 GUARDS_ACCESS = re.compile(r"auth|https|secret|bind", re.IGNORECASE)
 
 
-def kept(node: InfluxNode, restores: bool = False) -> Recovery:
+def rollback_state(node: InfluxNode, restores: bool = False) -> Recovery:
     """Return the changes that a rollback or recovery can undo.
 
     Repeating a rollback that was not verified verifies it, or restores the snapshot. It does not undo the upgrade before.
@@ -39,7 +39,7 @@ def kept(node: InfluxNode, restores: bool = False) -> Recovery:
     return found
 
 
-def unproved(node: InfluxNode, direction: str, restores: bool = False) -> dict[str, Any]:
+def unverified_change(node: InfluxNode, direction: str, restores: bool = False) -> dict[str, Any]:
     """Return the oldest change that was never verified: id, since, source and target; {} if there is none.
 
     A change that this run finishes or rolls back is verified as part of that.
@@ -78,7 +78,7 @@ def _is_operators(place: keys.Place, version: str) -> bool:
     return bool(row and parse(version) and row.read_by(release(version)) and place[0] not in ("", "ifql"))
 
 
-def lost_on_the_way_back(before: Facts, now: Facts, source: str, requires_login: bool = False) -> list[Finding]:
+def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_login: bool = False) -> list[Finding]:
     """Return the findings for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
     old, new = _objects(before), _objects(now)
     digests = before.get("password_digests", {})

@@ -185,9 +185,9 @@ def _cluster(node: InfluxNode, target: Target) -> str | None:
 
 
 def _installed_over_raft(node: InfluxNode, target: Target) -> str | None:
-    if not node["trap"]:
+    if not node["installed_over_raft"]:
         return None
-    return f"{node['trap']['installed']} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
+    return f"{node['installed_over_raft']['installed']} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
 
 
 def _databases_on_disk(node: InfluxNode) -> dict[str, set[str]]:
@@ -343,7 +343,7 @@ STORAGE_CHECKS = (
         "metastore-trap",
         "warning",
         "a newer version was installed over raft.db",
-        ("trap",),
+        ("installed_over_raft",),
         _installed_over_raft,
         "this run first starts the version in fleet_rollback_package and then upgrades it",
     ),

@@ -13,8 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
     package_facts,
     revision_facts,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Verification
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary
 
 from .checks import backup_bytes
 from .records import InfluxNode
@@ -45,11 +44,6 @@ def disk_needed(node: InfluxNode, package: Facts) -> int:
         return 0
     packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
     return packages + (backup_bytes(node["backup_kind"], node["shards"]) if node.get("shards") else 0)
-
-
-def compared(before: Facts, result: Facts) -> Verification:
-    """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
-    return query_record(before, result)
 
 
 def config_summary(merged: Facts) -> dict[str, Any]:

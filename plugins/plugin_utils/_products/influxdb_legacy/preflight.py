@@ -13,7 +13,11 @@ from contextlib import suppress
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import go_duration
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_way_back, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    finding,
+    rollback_package_findings,
+    some,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
@@ -56,7 +60,7 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
         found.append(_api_failure(node))
     if resume or found or same(node["version"], target):
         return found
-    found += [*_check_cluster(node, int(requested["forks"])), *of_way_back(requested["way_back"])]
+    found += [*_check_cluster(node, int(requested["forks"])), *rollback_package_findings(requested["way_back"])]
     found += check_inputs(node.get("inputs", ()), node["version"], target)
     config_findings = check_settings(node["settings"])
     if is_08(node["version"]):  # only the layout matters, for finding the shards

@@ -85,7 +85,10 @@ def test_the_verdict_is_printed_last(tmp_path: Path) -> None:
 
 def test_verbose_mode_shows_all_tasks(tmp_path: Path) -> None:
     said = run(tmp_path, "- import_playbook: dbfleet.upgrade.influxdb", "-v")
-    assert "TASK [dbfleet.upgrade.fleet : Read the package]" in said and "PLAY RECAP" in said
+    assert (
+        "TASK [dbfleet.upgrade.fleet : Select the hosts, validate their settings and read the packages]" in said
+        and "PLAY RECAP" in said
+    )
 
 
 def test_a_refusal_is_printed_once(tmp_path: Path) -> None:

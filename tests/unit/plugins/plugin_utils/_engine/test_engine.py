@@ -85,11 +85,11 @@ def wish(run: dict[str, Any] | None = None, **of_node: Any) -> dict[str, Any]:
 
 
 def test_a_node_that_could_not_be_looked_at_has_a_finding() -> None:
-    locked = errors.unseen({"reason": "lock-held", "msg": "The node is locked."}, "Lock the node")
+    locked = errors.inspection_finding({"reason": "lock-held", "msg": "The node is locked."}, "Lock the node")
     assert (locked["id"], locked["severity"], locked["message"]) == ("lock-held", "error", "The node is locked.")
-    broken = errors.unseen({"msg": "no space"}, "Look at the shards")
+    broken = errors.inspection_finding({"msg": "no space"}, "Look at the shards")
     assert (broken["id"], broken["message"]) == ("detect-failed", "Look at the shards: no space.")
-    advised = errors.unseen({"reason": "api-tls", "msg": "It differs. What to do: restart it."})
+    advised = errors.inspection_finding({"reason": "api-tls", "msg": "It differs. What to do: restart it."})
     assert (advised["message"], advised["remedy"]) == ("It differs.", "restart it")
 
 

@@ -100,7 +100,7 @@ def test_a_node_whose_change_began_may_be_without_its_service() -> None:
     ],
 )
 def test_unavailable_rollback_is_detected(way_back: dict[str, Any], expected: list[tuple[str, str]]) -> None:
-    assert ids(checks.of_way_back(way_back)) == expected
+    assert ids(checks.rollback_package_findings(way_back)) == expected
 
 
 def test_custom_settings_in_packaged_files_are_detected_in_advance() -> None:

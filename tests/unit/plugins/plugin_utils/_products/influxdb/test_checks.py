@@ -60,7 +60,7 @@ GOOD: dict[str, Any] = {
     "peers": [],
     "raft_db": False,
     "meta_db": True,
-    "trap": {},
+    "installed_over_raft": {},
     "convert_shards": False,
     "server": {"metadata": {"databases": [{"name": "_internal"}, {"name": "metrics"}]}, "shards": []},
 }
@@ -101,7 +101,13 @@ ALONGSIDE = {"shards-room": ("shards-convert",), "measurement-name": ("series-li
 """What has to be found, too, where a check fires."""
 
 FIRES = [
-    ("metastore-trap", "warning", "1.4.3", {"trap": {"installed": "1.4.3"}}, "1.4.3 was installed over the raft.db"),
+    (
+        "metastore-trap",
+        "warning",
+        "1.4.3",
+        {"installed_over_raft": {"installed": "1.4.3"}},
+        "1.4.3 was installed over the raft.db",
+    ),
     ("metastore-lost", "blocker", "1.4.3", {"server": EMPTY}, "on disk: metrics (autogen)"),
     (
         "metastore-gone",
@@ -310,7 +316,7 @@ OF_METADATA = ("metastore-raft", "metastore-lost", "metastore-gone")
 CANNOT_LOOK = [
     ("raft_db", {"metastore-raft", "metastore-lost", "metastore-gone"}),
     ("peers", {"metastore-cluster"}),
-    ("trap", {"metastore-trap"}),
+    ("installed_over_raft", {"metastore-trap"}),
     ("service__exists", {"service-unknown", "service-not-running"}),
     ("service__active", {"service-not-running"}),
     ("service__user", {"ownership-meta", "ownership-data", "ownership-wal"}),

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import speaking_against
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import arguments as influxdb_arguments
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import node as influxdb_node
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import preflight as influxdb_preflight
@@ -87,7 +87,7 @@ WISHES: dict[str, Any] = {"backup_kind": "metadata", "convert_shards": False}
 
 
 def known(**changes: Any) -> dict[str, Any]:
-    return influxdb_node.asked(configured(**changes), ANSWER, SHARDS, "", WISHES)
+    return influxdb_node.add_server_info(configured(**changes), ANSWER, SHARDS, "", WISHES)
 
 
 @pytest.mark.parametrize(
@@ -132,7 +132,7 @@ def test_the_configuration_is_the_one_that_the_process_reads() -> None:
     ],
 )
 def test_an_answer_counts_if_it_is_of_the_version_that_is_wanted(answer: dict[str, Any], why: str) -> None:
-    assert influxdb_node.why_not(answer, "1.4.3") == why
+    assert influxdb_node.version_mismatch(answer, "1.4.3") == why
 
 
 def test_what_a_rehearsal_quotes_holds_no_secret() -> None:
@@ -144,7 +144,9 @@ def test_what_a_rehearsal_quotes_holds_no_secret() -> None:
     told = 'near shared-secret = "hunter2"'
     assert "hunter2" not in influxdb_preflight.rehearsed({"problem": told, "deprecated": ""})
     node = {**known(), "rehearsal": {"problem": told}}
-    found = influxdb_preflight.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+    found = influxdb_preflight.node_findings(
+        node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}
+    )
     assert [one["id"] for one in found if "shared-secret" in one["message"]] == ["restart-fails"]
     assert "hunter2" not in str(found)
 
@@ -187,28 +189,28 @@ def test_only_a_change_that_did_not_end_well_is_taken_up(swap: dict[str, Any] | 
 
 
 def test_server_response_takes_precedence_over_the_package() -> None:
-    node = influxdb_node.asked(configured(), {**ANSWER, "version": "1.3.8"}, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(configured(), {**ANSWER, "version": "1.3.8"}, SHARDS, "", WISHES)
     assert (node["version"], node["api"]["reached"]) == ("1.3.8", True)
 
 
 def test_a_server_without_a_package_is_reported_as_that() -> None:
     """And not as one with a configuration of a version that is none."""
     bare = {"manager": "dpkg", "installed": False, "version": None, "upstream": None}
-    silent = influxdb_node.asked(
+    silent = influxdb_node.add_server_info(
         configured(package=bare), {"reason": "unreachable", "msg": "refused"}, SHARDS, "", WISHES
     )
     assert silent["settings"]["http"]["port"] == 9086
-    found = [one["id"] for one in influxdb_preflight.preflight(silent, "1.4.3", {}, {"msg": "no version"}, {})]
+    found = [one["id"] for one in influxdb_preflight.node_findings(silent, "1.4.3", {}, {"msg": "no version"}, {})]
     assert found == ["package-none", "api-unreachable"]
 
 
 @pytest.mark.parametrize("answer", [None, {"reason": "credentials", "msg": "wrong password", "failed": False}])
 def test_no_answer_is_never_taken_for_one(answer: dict[str, Any] | None) -> None:
-    node = influxdb_node.asked(configured(), answer, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(configured(), answer, SHARDS, "", WISHES)
     assert node["api"]["reached"] is False
     found = {
         one["id"]
-        for one in influxdb_preflight.preflight(
+        for one in influxdb_preflight.node_findings(
             node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}
         )
     }
@@ -217,7 +219,9 @@ def test_no_answer_is_never_taken_for_one(answer: dict[str, Any] | None) -> None
 
 def test_a_sound_node_has_no_findings() -> None:
     assert (
-        influxdb_preflight.preflight(known(), "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+        influxdb_preflight.node_findings(
+            known(), "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}
+        )
         == []
     )
 
@@ -236,30 +240,32 @@ def test_a_sound_node_has_no_findings() -> None:
     ],
 )
 def test_upgrade_blockers_are_found(merged: dict[str, Any], way_back: dict[str, Any], expected: str) -> None:
-    assert [one["id"] for one in influxdb_preflight.preflight(known(), "1.4.3", {}, merged, way_back)] == [expected]
+    assert [one["id"] for one in influxdb_preflight.node_findings(known(), "1.4.3", {}, merged, way_back)] == [expected]
 
 
 def test_a_package_that_the_node_fetches_itself_is_merged_later() -> None:
-    found = influxdb_preflight.preflight(
+    found = influxdb_preflight.node_findings(
         known(), "1.4.3", {}, {"skipped": True}, {"source": "cache", "version": "1.3.9-1"}
     )
     assert found == []
 
 
 def test_node_at_the_target_gets_only_health_checks() -> None:
-    node = influxdb_node.asked(configured(), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
-    assert influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, {"skipped": True}) == []
-    lost = influxdb_node.asked(configured(package={**LOOK["package"], "upstream": "1.4.3"}), None, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(configured(), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
+    assert influxdb_preflight.node_findings(node, "1.4.3", {}, {"skipped": True}, {"skipped": True}) == []
+    lost = influxdb_node.add_server_info(
+        configured(package={**LOOK["package"], "upstream": "1.4.3"}), None, SHARDS, "", WISHES
+    )
     assert [
-        one["id"] for one in influxdb_preflight.preflight(lost, "1.4.3", {}, {"skipped": True}, {"skipped": True})
+        one["id"] for one in influxdb_preflight.node_findings(lost, "1.4.3", {}, {"skipped": True}, {"skipped": True})
     ] == ["api-unreachable"]
 
 
 @pytest.mark.parametrize(("target", "expected"), [("1.4.3", []), ("1.8.10", ["swap-unfinished"])])
 def test_an_interrupted_change_is_finished_or_undone_first(target: str, expected: list[str]) -> None:
-    node = influxdb_node.asked(configured(state=state(swap=DIED)), None, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(configured(state=state(swap=DIED)), None, SHARDS, "", WISHES)
     assert [
-        one["id"] for one in influxdb_preflight.preflight(node, target, {}, {"skipped": True}, {"skipped": True})
+        one["id"] for one in influxdb_preflight.node_findings(node, target, {}, {"skipped": True}, {"skipped": True})
     ] == expected
 
 
@@ -269,24 +275,24 @@ NEWER = {**LOOK["package"], "upstream": "1.4.3"}
 
 def trapped(given: str = "0.11.1", meta: bool = False) -> dict[str, Any]:
     there = {**OF_RAFT, "metastore": {"raft": True, "meta": meta, "peers": []}}
-    return influxdb_node.asked(configured(package=NEWER), None, there, given, WISHES)
+    return influxdb_node.add_server_info(configured(package=NEWER), None, there, given, WISHES)
 
 
 def found_on(node: dict[str, Any]) -> list[str]:
     given = {"source": "file", "version": "0.11.1-1"}
-    return [one["id"] for one in influxdb_preflight.preflight(node, "1.4.3", {}, {"skipped": True}, given)]
+    return [one["id"] for one in influxdb_preflight.node_findings(node, "1.4.3", {}, {"skipped": True}, given)]
 
 
 def test_a_newer_version_over_raft_db_is_planned_from_the_old_one_whose_package_is_given() -> None:
     node = trapped()
-    assert (node["version"], node["trap"]) == ("0.11.1", {"installed": "1.4.3", "swap": "revive-0.11.1"})
+    assert (node["version"], node["installed_over_raft"]) == ("0.11.1", {"installed": "1.4.3", "swap": "revive-0.11.1"})
     assert found_on(node) == ["metastore-trap", "series-limits"]
 
 
 @pytest.mark.parametrize("changes", [{"given": ""}, {"given": "1.3.9"}, {"meta": True}])
 def test_without_the_right_package_the_trap_is_an_error(changes: dict[str, Any]) -> None:
     node = trapped(**changes)
-    assert node["trap"] == {}
+    assert node["installed_over_raft"] == {}
     assert found_on(node) == ["metastore-raft"]
 
 
@@ -301,12 +307,12 @@ def test_without_the_right_package_the_trap_is_an_error(changes: dict[str, Any])
 )
 def test_an_old_version_that_was_being_brought_up_is_brought_up(swap: dict[str, Any] | None, expected: bool) -> None:
     look = configured(package={**LOOK["package"], "upstream": "0.11.1"}, state=state(swap=swap))
-    node = influxdb_node.asked(look, None, OF_RAFT, "0.11.1", WISHES)
-    assert bool(node["trap"]) is expected
+    node = influxdb_node.add_server_info(look, None, OF_RAFT, "0.11.1", WISHES)
+    assert bool(node["installed_over_raft"]) is expected
 
 
 def test_a_server_that_answers_is_in_no_trap() -> None:
-    assert influxdb_node.asked(configured(), ANSWER, OF_RAFT, "0.11.1", WISHES)["trap"] == {}
+    assert influxdb_node.add_server_info(configured(), ANSWER, OF_RAFT, "0.11.1", WISHES)["installed_over_raft"] == {}
 
 
 def test_blockers_come_with_a_remedy() -> None:
@@ -314,7 +320,7 @@ def test_blockers_come_with_a_remedy() -> None:
         {"id": id_, "severity": severity, "message": "m", "remedy": "r"}
         for id_, severity in (("a", "error"), ("b", "blocker"), ("c", "blocker"), ("d", "warning"))
     ]
-    assert speaking_against(findings, ["a", "c"]) == ["a: m. What to do: r", "b: m. What to do: r"]
+    assert blocker_messages(findings, ["a", "c"]) == ["a: m. What to do: r", "b: m. What to do: r"]
 
 
 def test_copies_of_lost_metadata_are_named() -> None:
@@ -329,18 +335,18 @@ def test_copies_of_lost_metadata_are_named() -> None:
 
 @pytest.mark.parametrize(("kind", "backup"), [("metadata", 20), ("legacy", 5320), ("none-acknowledged", 20)])
 def test_the_disk_that_is_needed(kind: str, backup: int) -> None:
-    node = influxdb_node.asked(configured(), ANSWER, SHARDS, "", {**WISHES, "backup_kind": kind})
+    node = influxdb_node.add_server_info(configured(), ANSWER, SHARDS, "", {**WISHES, "backup_kind": kind})
     assert influxdb_summaries.disk_needed(node, {"size": 100, "installed_size": 400}) == 1000 + backup
 
 
 def test_a_version_that_no_repository_offers_is_found() -> None:
-    offer = {
+    candidate = {
         "reason": "package-repository",
         "why": "The package cannot be had",
         "msg": "The package cannot be had. ...",
     }
-    found = influxdb_preflight.preflight(
-        known(), "1.4.3", offer, {"skipped": True}, {"source": "cache", "version": "1.3.9"}
+    found = influxdb_preflight.node_findings(
+        known(), "1.4.3", candidate, {"skipped": True}, {"source": "cache", "version": "1.3.9"}
     )
     assert [(one["id"], one["message"]) for one in found] == [("package-repository", "The package cannot be had")]
 
@@ -367,7 +373,7 @@ def test_the_planner_gets_what_it_compares() -> None:
 
 @pytest.mark.parametrize(("answer", "unproved"), [(None, []), (ANSWER, [{"id": "influxdb-1.3.8-1.3.9", "since": 1.0}])])
 def test_unresponsive_or_unverified_node_needs_verification(answer: Any, unproved: list[Any]) -> None:
-    node = influxdb_node.asked(configured(state=state(unproved=unproved)), answer, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(configured(state=state(unproved=unproved)), answer, SHARDS, "", WISHES)
     assert not influxdb_summaries.summary(node, {}, "", 0)["verified"]
 
 
@@ -409,10 +415,10 @@ def test_the_node_itself_is_asked_whether_it_is_ready() -> None:
     ],
 )
 def test_the_last_change_is_the_one_that_brought_the_version(backups: list[str], last: str | None) -> None:
-    node = influxdb_node.asked(
+    node = influxdb_node.add_server_info(
         configured(state=state(backups=backups)), {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES
     )
-    assert (influxdb_rollback.kept(node)["last"] or {}).get("id") == last
+    assert (influxdb_rollback.rollback_state(node)["last"] or {}).get("id") == last
 
 
 UP = {"steps": [{"name": "stop"}], "notes": ["one"], "downtime": 0.5, "error": "", "outcome": "swapped"}
@@ -471,7 +477,7 @@ def metadata(*names: str, shards: tuple[int, ...] = (1,)) -> dict[str, Any]:
     ],
 )
 def test_rollback_data_loss_must_be_accepted(now: dict[str, Any], lost: str | None) -> None:
-    found = influxdb_rollback.lost_on_the_way_back(metadata("a"), now, "0.11.1")
+    found = influxdb_rollback.metadata_loss_findings(metadata("a"), now, "0.11.1")
     assert [(one["id"], one["severity"], lost in one["message"]) for one in found if lost] == (
         [("metadata-since", "blocker", True)] if lost else []
     )
@@ -481,7 +487,7 @@ def test_rollback_data_loss_must_be_accepted(now: dict[str, Any], lost: str | No
 def test_a_rollback_to_raft_does_not_restore_access_or_remove_the_only_administrator() -> None:
     ann, root = {"name": "ann", "admin": False, "grants": {"a": "READ"}}, {"name": "root", "admin": True, "grants": {}}
     before, now = ({**metadata("a"), "users": [user]} for user in (ann, root))
-    found = influxdb_rollback.lost_on_the_way_back(before, now, "0.11.1", True)
+    found = influxdb_rollback.metadata_loss_findings(before, now, "0.11.1", True)
     assert [one["id"] for one in found] == ["metadata-since", "admin-missing", "access-privileges"]
 
 
@@ -570,10 +576,10 @@ LOSS = {"id": "influxdb-1.3.9-1.8.10", "since": 1766000000.0}
     ],
 )
 def test_unverified_change_is_checked_again(runs: str, direction: str, expected: bool) -> None:
-    node = influxdb_node.asked(
+    node = influxdb_node.add_server_info(
         configured(state=state(unproved=[LOSS])), {**ANSWER, "version": runs}, SHARDS, "", WISHES
     )
-    found = influxdb_rollback.unproved(node, direction)
+    found = influxdb_rollback.unverified_change(node, direction)
     assert found == ({**LOSS, "source": "1.3.9", "target": "1.8.10"} if expected else {})
 
 
@@ -584,7 +590,7 @@ def test_a_loss_stops_every_later_run_until_it_is_accepted_by_name() -> None:
     assert (found["id"], found["severity"]) == ("data-missing", "blocker")
     for words in ("from 1.3.9 to 1.8.10 of 2025-12-17 19:33 UTC", 'Database "a" is gone', "350 values before, 0 after"):
         assert words in found["message"]
-    assert speaking_against([found], []) and not speaking_against([found], ["data-missing"])
+    assert blocker_messages([found], []) and not blocker_messages([found], ["data-missing"])
     assert verification.missing(change, {"sentence": "all is there", "differences": []}) == []
 
 
@@ -599,29 +605,31 @@ def test_a_service_that_would_not_start_again_as_it_runs_is_not_touched(
     prevented: list[str], differs: list[str], expected: list[tuple[str, str]]
 ) -> None:
     service = {**LOOK["service"], "restart": {"prevented": prevented, "differs": differs}}
-    node = influxdb_node.asked(configured(service=service), ANSWER, SHARDS, "", WISHES)
-    found = influxdb_preflight.preflight(node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"})
+    node = influxdb_node.add_server_info(configured(service=service), ANSWER, SHARDS, "", WISHES)
+    found = influxdb_preflight.node_findings(
+        node, "1.4.3", {}, {"findings": []}, {"source": "cache", "version": "1.3.9-1"}
+    )
     assert [(one["id"], one["severity"]) for one in found if one["id"].startswith("restart")] == expected
 
 
 def test_an_interrupted_upgrade_is_planned_from_its_source_although_the_target_responds():
     interrupted = configured(state={**LOOK["state"], "swap": DIED})
-    node = influxdb_node.asked(interrupted, {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
+    node = influxdb_node.add_server_info(interrupted, {**ANSWER, "version": "1.4.3"}, SHARDS, "", WISHES)
     assert influxdb_summaries.summary(node, {}, "east", 0)["version"] == "1.3.9"
 
 
 def test_repeating_an_unverified_rollback_does_not_undo_the_upgrade_before():
     state = {**LOOK["state"], "backups": ["influxdb-1.2.4-1.3.9", "influxdb-1.3.9-1.4.3"]}
-    assert influxdb_rollback.kept(known(state=state))["last"]["source"] == "1.2.4"
+    assert influxdb_rollback.rollback_state(known(state=state))["last"]["source"] == "1.2.4"
     unverified = known(state={**state, "unproved": [{"id": "influxdb-1.3.9-1.4.3", "since": 0}]})
-    assert influxdb_rollback.kept(unverified)["last"] is None
-    assert influxdb_rollback.unproved(unverified, "rollback")["id"] == "influxdb-1.3.9-1.4.3"
+    assert influxdb_rollback.rollback_state(unverified)["last"] is None
+    assert influxdb_rollback.unverified_change(unverified, "rollback")["id"] == "influxdb-1.3.9-1.4.3"
 
 
 @pytest.mark.parametrize(
     ("reason", "expected"), [("credentials", [("api-credentials", "blocker")]), ("unreachable", [])]
 )
 def test_a_rollback_needs_credentials_but_no_running_server(reason, expected):
-    node = influxdb_node.asked(configured(), {"reason": reason, "msg": "no"}, SHARDS, "", WISHES)
-    found = influxdb_preflight.preflight(node, "", {}, {}, {}, "rollback")
+    node = influxdb_node.add_server_info(configured(), {"reason": reason, "msg": "no"}, SHARDS, "", WISHES)
+    found = influxdb_preflight.node_findings(node, "", {}, {}, {}, "rollback")
     assert [(one["id"], one["severity"]) for one in found] == expected

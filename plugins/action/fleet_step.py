@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements fleet_step, which is documented in plugins/modules/fleet_step.py."""
+
+from __future__ import annotations
+
+import traceback
+import uuid
+from typing import Any
+
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.role import FLEET
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS, UTILITIES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.executor import Executor
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+
+STEPS = {
+    f"{role.name}.{step.__name__}": (role.scope, step) for role in (FLEET, *PRODUCTS, *UTILITIES) for step in role.steps
+}
+
+PENDING = "_ansible_dbfleet_facts"
+"""Ansible ignores the facts of a failed task. They stay in its result under this key, which is never displayed."""
+
+
+class ActionModule(ActionBase):
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        super().run(tmp, task_vars)
+        name = self.validate_argument_spec({"step": {"type": "str", "required": True}})[1]["step"]
+        if name not in STEPS:
+            raise AnsibleActionFail(f"There is no step {name}.")
+        variables = dict(task_vars or {})
+        executor = Executor(self, variables)
+        host = Host(
+            variables,
+            self._templar.copy_with_new_env(available_variables=variables).template,
+            executor,
+            self._task.check_mode,
+        )
+        pending = (variables.get("ansible_failed_result") or {}).get(PENDING)
+        if (
+            pending
+            and pending["__fleet_failed_step"] != variables.get("__fleet_failed_step")
+            and not self._task.delegate_facts
+        ):
+            host.set(**pending)
+        try:
+            result = _run_step(name, host)
+        finally:
+            executor.close()
+        if not result.get("failed"):
+            return {**result, **executor.result, **executor.publish(host.facts)}
+        facts = {} if self._task.delegate_facts else host.facts
+        return {**result, **executor.result, PENDING: {**facts, "__fleet_failed_step": uuid.uuid4().hex}}
+
+
+def _run_step(name: str, host: Host) -> Result:
+    scope, step = STEPS[name]
+    try:
+        return dict(step(scope(host)) or {})
+    except AnsibleConnectionFailure:
+        raise
+    except FleetError as error:
+        return {"msg": str(error), **error.facts, "failed": True}
+    except AnsibleError as error:
+        return {"msg": str(error), "failed": True}
+    except Exception as error:  # A rollback depends on the facts that the step has set so far.
+        return {"msg": f"Internal error in {name}: {error!r}", "exception": traceback.format_exc(), "failed": True}

@@ -1,0 +1,54 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of the role fleet."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import stage_installer
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role
+
+from .steps import change, controller, inspection, report, stage
+
+FLEET = Role(
+    name="fleet",
+    scope=Fleet,
+    steps=(
+        controller.collect_settings,
+        controller.check_spelling,
+        controller.start_run,
+        controller.plan,
+        controller.queue,
+        controller.start_wave,
+        inspection.connect,
+        inspection.read_state,
+        inspection.select_peers,
+        inspection.judge_peers,
+        inspection.record_inspection_failure,
+        inspection.finish_preflight,
+        stage.lock,
+        stage.finish_stage,
+        stage.record_stage_failure,
+        stage.check_installation,
+        stage.stage_packages,
+        change.enter,
+        change.enter_phase,
+        change.finish_phases,
+        change.record_success,
+        change.record_failure,
+        change.enter_rollback,
+        change.record_rollback,
+        change.record_rollback_failure,
+        change.wait_for_cluster,
+        change.record_hook_failure,
+        change.finish_hooks,
+        report.report_start,
+        report.report_results,
+        report.render_report,
+        report.record_status,
+        report.report_status,
+        stage_installer,
+    ),
+)

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps around a node's phases, its rollback and its hooks. They record its outcome."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import (
+    fail_on,
+    require_together,
+    turn,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import failure, node_objection, rollback_outcome
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
+    hook_reason,
+    reason,
+)
+
+from .. import waves
+from ..hooks import after_hook_failure, hooks_finished
+from .journal import announce, journal, journal_failure
+
+
+def enter(fleet: Fleet) -> None:
+    """Hold the node back unless the nodes before it succeeded."""
+    fleet.entered = True
+    fleet.fingerprint, fleet.service = {}, {}  # a comparison from before the change says nothing about it
+    fleet.outcome = waves.held(fleet.plan_node, fleet.host.hostvars, fleet.run.wave_timing["late"])
+    if fleet.direction != "upgrade" and not fleet.outcome:
+        fleet.phase_entered = "rollback"
+
+
+def enter_phase(fleet: Fleet) -> None:
+    former = {"phase": fleet.phase_entered, "detail": fleet.phase_detail} if fleet.phase_entered else None
+    fleet.phase_entered = fleet.variables["fleet_phase"]
+    journal(fleet, fleet.phase_entered, "started", f"{fleet.plan_node['from']} to {fleet.plan_node['to']}", former)
+
+
+def finish_phases(fleet: Fleet) -> None:
+    fail_on(node_objection(fleet.variables))
+    journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
+
+
+def record_success(fleet: Fleet) -> None:
+    """The after_node hook is part of the verification, also for the nodes that changed together with its node."""
+    together = turn(fleet.run.plan, fleet.host.name) if fleet.run.start["hooks"] else []
+    if any(fleet.host.hostvars[name]["fleet_hooks_failed"] for name in together):
+        raise FleetError(f"The after_node hook failed{'' if fleet.hooks_failed else ' on another node of the cluster'}")
+    fleet.outcome = {
+        "status": "waiting" if fleet.waiting else "done",
+        "phase": fleet.phase_entered,
+        "reason": fleet.waiting,
+        "downtime": fleet.swap.get("downtime"),
+    }
+
+
+def record_failure(fleet: Fleet) -> None:
+    """Leave the outcome open if the node is to be rolled back. An incomplete comparison is no reason for a second restart."""
+    fleet.failure = failed = failure(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
+    rolls_back = failed["status"] == "failed" and fleet.swap and fleet.rollback == "auto" and not fleet.safe_state
+    fleet.outcome = {} if rolls_back else {**failed, "reason": f"{failed['reason']} {fleet.safe_state}".strip()}
+    journal_failure(fleet, failed["phase"], failed["reason"])
+
+
+def enter_rollback(fleet: Fleet) -> None:
+    entry = fleet.plan_node
+    fleet.serving = entry["to"] if entry["one_way"] else entry["from"]  # a one-way change is finished instead
+    fleet.upgrade_fingerprint, fleet.fingerprint, fleet.service = fleet.fingerprint, {}, {}
+    journal(fleet, "rollback", "started", f"{entry['to']} back to {entry['from']}")
+
+
+def record_rollback(fleet: Fleet) -> None:
+    objection = node_objection(fleet.variables)
+    detail = ". ".join(filter(None, [f"{fleet.serving} serves again", objection]))
+    journal(fleet, "rollback", "failed" if objection else "ok", detail)
+    fleet.outcome = rollback_outcome(fleet.variables)
+
+
+def record_rollback_failure(fleet: Fleet) -> None:
+    fleet.outcome = rollback_outcome(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
+    journal_failure(fleet, "rollback", fleet.outcome["reason"])
+
+
+def wait_for_cluster(fleet: Fleet) -> None:
+    require_together(fleet, fleet.variables["fleet_step"])
+
+
+def record_hook_failure(fleet: Fleet) -> None:
+    hook, task = fleet.variables["fleet_hook"], fleet.host.failed_task
+    error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])
+    fleet.outcome = after_hook_failure(fleet.outcome, hook, error)
+    fleet.hooks_failed += [hook]
+    announce(fleet, hook, "failed", fleet.request["hooks"][hook])
+
+
+def finish_hooks(fleet: Fleet) -> None:
+    if hooks_finished(fleet.outcome, fleet.hooks_failed):
+        fleet.host.remove(f"{fleet.state_dir}/hooks-pending")

@@ -1,0 +1,128 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps before and after a product's detection and preflight. None changes the node."""
+
+from __future__ import annotations
+
+import shlex
+
+from ansible.errors import AnsibleConnectionFailure
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
+    inspection_finding,
+    reason,
+)
+
+from ..detection import detected, machine, role_of
+from ..packages import moves
+from ..peers import peer_findings, peer_gate, peers_to_check
+from ..products import INSTALLATIONS, inspection_options
+from .journal import announce
+
+PROBE = (
+    # Cloned virtual machines share their machine-id, and containers share their host's boot id, so the root inode is added.
+    'echo "machine=$(cat /proc/sys/kernel/random/boot_id):$(stat -c %d:%i /)"; '
+    "rpm -q --whatprovides rpm >/dev/null 2>&1 && echo packages=rpm; "
+    "test ! -e {0}/lock || echo locked; test ! -e {0}/hooks-pending || echo hooks-pending"
+)
+
+
+def connect(fleet: Fleet) -> None:
+    """Identify the machine and its product, and select its packages, hooks and peers."""
+    host, started = fleet.host, fleet.run.start
+    try:
+        reached = host.shell(PROBE.format(shlex.quote(fleet.state_dir)))
+    except AnsibleConnectionFailure as error:
+        reached = {"msg": str(error), "stdout": ""}
+    probe = reached["stdout"]
+    fleet.machine = machine(reached)
+    fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, probe)
+    fleet.peers = started["peers"].get(host.name, [])
+    fleet.hook_files = started["hooks"].get(host.name, {})
+    fleet.hooks_pending = "hooks-pending" in probe and bool(fleet.hook_files)
+    if "machine=" not in probe:
+        fleet.unreachable = reason(reached)
+    elif "locked" in probe and "reason" in (lock := _test_lock(fleet)):
+        fleet.findings = [inspection_finding(lock)]
+        announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
+    else:
+        announce(fleet, "preflight", "started")
+        if fleet.path == "auto":
+            _identify(fleet)
+
+
+def _test_lock(fleet: Fleet) -> Result:
+    """The result has a reason if the run that holds the lock is alive. A migration takes its target from the new cluster."""
+    has_target = fleet.direction == "upgrade" and not moves(fleet.path)
+    target = fleet.target_version if has_target else ""
+    return fleet.host.dry_run.attempt(
+        "node_lock", state_dir=fleet.state_dir, run_id=fleet.run.id, target=target or None, break_lock=fleet.break_lock
+    )
+
+
+def _identify(fleet: Fleet) -> None:
+    found = fleet.host.call("node_info", **_node_info_options(fleet, fleet.host.name))
+    fleet.role = role_of(found, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
+    if not fleet.role:
+        raise FleetError(
+            f"No supported product was found ({', '.join(str(one['name']) for one in INSTALLATIONS)})."
+            " If its package or service has a custom name, set the role's variable, such as influxdb_service or"
+            " influxdb_enterprise_package. Otherwise exclude the host with fleet_hosts"
+        )
+
+
+def _node_info_options(fleet: Fleet, name: str) -> Result:
+    hostvars = fleet.host.hostvars
+    options = inspection_options(INSTALLATIONS, hostvars.get(name, {}), hostvars[fleet.host.name], fleet.variables)
+    return {**options["products"][0], "others": options["products"][1:], "state_dir": options["state_dir"]}
+
+
+def read_state(fleet: Fleet) -> None:
+    """Begin the status of a node."""
+    try:
+        fleet.state_info = fleet.host.call("node_state_info", state_dir=fleet.state_dir, accept=fleet.accept)
+        _identify(fleet)
+    except AnsibleConnectionFailure as error:
+        fleet.state_info = {"unreachable": True, "msg": str(error)}
+
+
+def select_peers(fleet: Fleet) -> None:
+    """Select the other nodes that must be idle and healthy: in preflight, and again before the node's change."""
+    if fleet.entered:
+        peers = peers_to_check(fleet.peers, fleet.plan_node["after"] if fleet.run.wave_timing["soak"] else [])
+    else:
+        peers = [] if fleet.direction == "upgrade" and fleet.is_at_target(fleet.node["version"]) else fleet.peers
+    fleet.checked_peers = [{**one, **_node_info_options(fleet, one["name"])} for one in peers]
+
+
+def judge_peers(fleet: Fleet) -> None:
+    locks, states = (fleet.variables[name]["results"] for name in ("__fleet_peer_locks", "__fleet_peer_states"))
+    findings = peer_findings(locks, states, fleet.direction)
+    if fleet.entered:
+        fleet.outcome = peer_gate(findings, fleet.accept)
+    else:
+        fleet.findings += findings
+
+
+def record_inspection_failure(fleet: Fleet) -> None:
+    result = fleet.variables["ansible_failed_result"]
+    if fleet.direction == "status":
+        fleet.failure = {"reason": reason(result)}
+    else:
+        fleet.findings += [inspection_finding(result, fleet.host.failed_task["name"])]
+
+
+def finish_preflight(fleet: Fleet) -> None:
+    if fleet.direction == "rollback" and fleet.node:
+        fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
+    fleet.findings += of_conffiles(fleet.unprotected_conffiles)
+    state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
+    announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

@@ -1,0 +1,32 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Records a node's phases in the output, the timeline and the node's journal."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from ansible.errors import AnsibleConnectionFailure
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+
+def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) -> None:
+    """Record an event without writing to the node."""
+    fleet.host.call("node_journal", run_id=fleet.run.id, phase=phase, state=state, detail=detail, write=False)
+
+
+def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> None:
+    """Record an event on the node too. former ends the previous phase in the same call."""
+    event = {"phase": phase, "state": state, "detail": detail, "former": former}
+    fleet.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
+
+
+def journal_failure(fleet: Fleet, phase: str, detail: str) -> None:
+    """Record a failure if possible. Its cause, such as a full disk, must not also cost the outcome or the rollback."""
+    with suppress(FleetError, AnsibleConnectionFailure):
+        journal(fleet, phase, "failed", detail)

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps that lock a node and conclude its staging, and those of the entry points for staging packages."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages as staging
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import (
+    fail_on,
+    plan_node,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
+    reason,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag, text
+
+from .. import waves
+from .journal import announce
+
+
+def lock(fleet: Fleet) -> None:
+    """Select the node's entry in the plan, and lock the node unless it only needs to be verified."""
+    entry, upgrades = plan_node(fleet.run.plan, fleet.host.name), fleet.direction == "upgrade"
+    changes = entry["state"] == "upgrade"
+    fleet.plan_node = waves.to_undo(entry) if changes and not upgrades else entry
+    if changes or fleet.recovery.get("locked") or fleet.hooks_pending:
+        fleet.lock = fleet.host.call(
+            "node_lock",
+            state_dir=fleet.state_dir,
+            run_id=fleet.run.id,
+            target=entry["to"] if upgrades else None,
+            path=fleet.role,
+            break_lock=fleet.break_lock,
+        )
+    if changes:
+        announce(fleet, "stage", "started")
+
+
+def finish_stage(fleet: Fleet) -> None:
+    if fleet.plan_node["state"] == "upgrade":
+        fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
+        announce(fleet, "stage", "ok", fleet.staged_detail)
+    fleet.ready = True
+    fleet.outcome = waves.nothing_to_do(fleet.plan_node) if fleet.plan_node["state"] == "nothing" else {}
+
+
+def record_stage_failure(fleet: Fleet) -> None:
+    error = reason(fleet.variables["ansible_failed_result"])
+    error = error if "What to do" in error else f"{fleet.host.failed_task['name']}: {error}"
+    fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
+    announce(fleet, "stage", "failed", error)
+
+
+def check_installation(fleet: Fleet) -> None:
+    given = fleet.variables
+    staging.check_installation(
+        fleet,
+        given["fleet_offer"],
+        given.get("fleet_replaced", ()),
+        flag(given.get("fleet_resumes", False)),
+        directories=given.get("fleet_directories"),
+        service=given.get("fleet_service_name"),
+        keep_unit=given.get("fleet_keeps_unit"),
+    )
+
+
+def stage_packages(fleet: Fleet) -> None:
+    change = fleet.variables["fleet_change"]
+    staging.stage_packages(fleet, change["name"], text(change["from"]), change["sha256"])

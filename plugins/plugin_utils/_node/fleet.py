@@ -1,0 +1,175 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The variables that the engine and the products share. meta/argument_specs.yml of the role fleet describes the settings."""
+
+from __future__ import annotations
+
+from collections import ChainMap
+from functools import cached_property
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    Finding,
+    NodeSummary,
+    Outcome,
+    Recovery,
+    Result,
+    Verification,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Scope, Setting, flag, raw, text
+
+
+class Run(Scope):
+    """The state of the whole run. It is stored on localhost, whether or not localhost is in the play."""
+
+    prefix = "fleet_"
+    undefined = "The start of the run was skipped. Run the whole playbook, without --start-at-task"
+
+    info = Fact[Result](name="fleet_run")  # id, started, path, direction, check
+    start = Fact[Result]()  # see _engine/start.py
+    settings = Fact[Result]()
+    selected_hosts = Fact[list[str]]()
+    packages_read = Fact[Result]()  # results: those of fleet_package
+    input_error = Fact[str]()
+    planning = Fact[Result]()  # the result of fleet_plan
+    planned = Fact[list[str]]()  # the nodes to change, to verify or to unlock
+    queue = Fact[list[str]]()
+    batch_sizes = Fact[list[int]]()
+    locked = Fact[list[str]]()
+    wave_timing = Fact[Result]()  # soak, late
+
+    @property
+    def variables(self) -> Facts:
+        return ChainMap(self.host.facts, self.host.hostvars["localhost"])  # type: ignore[arg-type]
+
+    @property
+    def id(self) -> str:
+        return str(self.info["id"])
+
+    @property
+    def plan(self) -> Facts:
+        return self.planning["plan"]
+
+
+class Fleet(Scope):
+    """One node in a run."""
+
+    prefix = "fleet_"
+
+    path = Setting(text)
+    target_version = Setting(text)
+    rollback_package = Setting(raw)
+    cluster = Setting(text)
+    rank = Setting(int)
+    accept = Setting(accepted_ids)
+    rollback = Setting(text)
+    state_dir = Setting(text)
+    cache_dir = Setting(text)
+    report_dir = Setting(text)
+    verify_level = Setting(text)
+    workers = Setting(int)
+    bandwidth = Setting(float)
+    swap_timeout = Setting(int)
+    reconnect_timeout = Setting(int)
+    break_lock = Setting(flag)
+
+    # Set by the engine:
+    request = Fact[Result]({})  # the host's settings, where other hosts can read them
+    role = Fact("")
+    machine = Fact("")
+    unreachable = Fact("")
+    packages = Fact[Result]({"new": {}, "old": {}})  # results of fleet_package
+    peers = Fact[list[Facts]]([])  # the cluster's members outside this run
+    checked_peers = Fact[list[Facts]]([])
+    hook_files = Fact[Result]({})
+    hooks_pending = Fact(False)
+    hooks_failed = Fact[list[str]]([])
+    cleanup_record = Fact[Result]({})
+    state_info = Fact[Result]({})  # the result of node_state_info
+    plan_node = Fact[Result]({})  # from, to, backup_id, state; describes the upgrade also during its rollback
+    lock = Fact[Result]({})
+    ready = Fact(False)
+    entered = Fact(False)
+    phase_entered = Fact("")
+    serving = Fact("")  # the version that a rollback leaves
+    upgrade_fingerprint = Fact[Verification]({})
+    failure = Fact[Outcome]({})
+    outcome = Fact[Outcome]({})
+
+    # Set by detect and preflight:
+    node = Fact[NodeSummary]({})
+    recovery = Fact[Recovery]({})
+    unprotected_conffiles = Fact[Facts]({})
+    phases = Fact(["backup", "upgrade", "verify"])  # the entry points of a change
+    findings = Fact[list[Finding]]([])
+    config = Fact[Result]({})  # the report's section
+    installation = Fact[Result]({})  # the result of node_install_info
+    displaced = Fact[list[Facts]]([])
+
+    # Set by stage:
+    new_package = Fact[Result]({})  # results of node_package
+    old_package = Fact[Result]({})
+    displaced_packages = Fact[list[Facts]]([])
+    installer = Fact("")
+    rollback_staged = Fact[Facts]({})
+    staged_detail = Fact("")
+
+    # Set by the phases and the rollback:
+    phase_detail = Fact("")
+    steps = Fact[list[str]]([])  # those reached in a change of the whole cluster
+    backup = Fact[Result]({})
+    swap = Fact[Result]({})  # set as soon as the node may have changed: without it, no rollback is tried
+    fingerprint = Fact[Verification]({})
+    service = Fact[Result]({})  # the result of node_service; its objection fails the node
+    waiting = Fact("")  # what the operator must do; the run ends successfully
+    safe_state = Fact("")  # why a failure needs no rollback
+    untouched = Fact(False)  # the rollback had nothing to undo
+    out_of_service = Fact(False)  # the rollback failed and left the node without traffic
+
+    @cached_property
+    def run(self) -> Run:
+        return Run(self.host)
+
+    @property
+    def direction(self) -> str:
+        """upgrade, rollback, recover or status."""
+        return str(self.run.info["direction"])
+
+    @property
+    def binary(self) -> str | None:
+        """The server's path in an archive install."""
+        return self.node.get("binary") or None
+
+    @property
+    def stage_dir(self) -> str:
+        return f"{self.state_dir}/stage"
+
+    @property
+    def backup_dir(self) -> str:
+        """The backup directory of the planned change."""
+        return self.backup_dir_of(self.plan_node["backup_id"])
+
+    def backup_dir_of(self, change: str) -> str:
+        return f"{self.state_dir}/backup/{change}"
+
+    @property
+    def has_errors(self) -> bool:
+        return any(one["severity"] == "error" for one in self.findings)
+
+    def has_finding(self, id_: str) -> bool:
+        return any(one["id"] == id_ for one in self.findings)
+
+    def is_at_target(self, version: str) -> bool:
+        """Return whether a node that runs a version has nothing to upgrade, not even the package's revision."""
+        return version == self.target_version and "revision" not in self.node
+
+
+class ProductScope(Scope):
+    """The base of a product's settings and facts, which its steps receive."""
+
+    @cached_property
+    def fleet(self) -> Fleet:
+        return Fleet(self.host)

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Conditions that a step requires before it continues. Each raises FleetError."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, HostVars
+
+from .checks import blocker_messages
+from .fleet import Fleet
+
+
+def fail_on(problem: str | None) -> None:
+    """Fail with a problem's text, unless it is empty."""
+    if problem:
+        raise FleetError(problem)
+
+
+def require_no_blockers(fleet: Fleet, findings: Sequence[Finding]) -> None:
+    fail_on("; ".join(blocker_messages(findings, fleet.accept)))
+
+
+def require_together(fleet: Fleet, step: str) -> None:
+    """Require that an earlier task added a step to fleet_steps on every node that changes together with this one."""
+    if late := behind(turn(fleet.run.plan, fleet.host.name), fleet.host.hostvars, step):
+        raise FleetError(
+            f"The nodes of the cluster change together, and {', '.join(late)} did not reach this step ({step})"
+        )
+
+
+def plan_node(plan: Facts, name: str) -> dict[str, Any]:
+    """Return the plan's entry of one node."""
+    return next(dict(node) for node in plan["nodes"] if node["name"] == name)
+
+
+def turn(plan: Facts, name: str) -> list[str]:
+    """Return the nodes of a cluster that change together with name, including name, in the plan's order."""
+    own = plan_node(plan, name)
+    same = ("cluster", "state", "wave")
+    return [node["name"] for node in plan["nodes"] if all(node[key] == own[key] for key in same)]
+
+
+def behind(hosts: Sequence[str], hostvars: HostVars, step: str) -> list[str]:
+    """Return the hosts that have not reached a step of a joint change."""
+    return [host for host in hosts if step not in hostvars[host]["fleet_steps"]]

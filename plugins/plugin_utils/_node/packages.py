@@ -1,0 +1,148 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Steps that check, stage and install packages, for every product."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+
+from .changes import swaps
+from .fleet import Fleet
+from .installation import of_installation
+
+
+def swap_package(staged: Facts) -> dict[str, str]:
+    """Return a result of node_package as an argument of node_swap."""
+    return {key: staged[key] for key in ("path", "name", "version", "sha256")}
+
+
+def rollback_summary(staged: Facts, given: Facts) -> dict[str, str]:
+    """Return the rollback package as the report shows it."""
+    return {"path": staged["path"], "version": staged["version"], "source": "given" if given else staged["source"]}
+
+
+def _options(fleet: Fleet, name: str, version: str) -> Result:
+    return {"name": name, "binary": fleet.binary, "version": version, "dest": fleet.stage_dir}
+
+
+def find_rollback_package(fleet: Fleet, name: str, version: str) -> Facts:
+    """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
+    if fleet.rollback_package:
+        return fleet.packages["old"]
+    return fleet.host.dry_run.attempt("node_package", **_options(fleet, name, version), sources=["cache", "installed"])
+
+
+def check_installation(
+    fleet: Fleet, package: Facts, replaced: Sequence[str] = (), resumes: bool = False, **options: Any
+) -> None:
+    """Record what prevents the installation of a package. options: directories, service and keep_unit of node_install_info.
+
+    replaced lists the files that the change replaces besides the package's. If it resumes, its leftovers cause no findings.
+    """
+    if "relations" not in package:  # it could not be read
+        return
+    members = (one.get("deb_members") for one in (package, fleet.packages["old"]))
+    fleet.installation = found = fleet.host.attempt(
+        "node_install_info",
+        **{key: package[key] for key in ("name", "arch", "relations", "files")},
+        binary=fleet.binary,
+        version=package["package_version"],
+        deb_members=list(dict.fromkeys(filter(None, members))),
+        replaced=list(dict.fromkeys([*replaced, *package["conffiles"]])),
+        state_dir=fleet.state_dir,
+        **options,
+    )
+    fleet.findings += [] if resumes else of_installation(found, package)
+    fleet.displaced = found.get("displaced", [])
+
+
+def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "") -> None:
+    """Stage the target package, the rollback package and those that the target displaces. sha256 is the plan's, for a repository."""
+    host, new, old = fleet.host, fleet.packages["new"], fleet.packages["old"]
+    fleet.new_package = host.call(
+        "node_package",
+        **_options(fleet, name, fleet.target_version),
+        src=new.get("path"),
+        sources=["repository"],
+        sha256=new.get("sha256", sha256) or None,
+    )
+    fleet.old_package, fleet.rollback_staged = {}, {}
+    if not fleet.has_finding("rollback-none"):
+        fleet.old_package = host.call(
+            "node_package",
+            **_options(fleet, name, installed),
+            src=old.get("path"),
+            sources=["cache", "installed"],
+            sha256=old.get("sha256"),
+            backup_id=fleet.plan_node.get("backup_id"),
+        )
+        fleet.rollback_staged = rollback_summary(fleet.old_package, fleet.rollback_package)
+    displaced = ({"name": one["name"], "version": one["version"], "dest": fleet.stage_dir} for one in fleet.displaced)
+    fleet.displaced_packages = [
+        swap_package(host.call("node_package", **one, sources=["cache", "installed"])) for one in displaced
+    ]
+    source = fleet.rollback_staged.get("source", "none")
+    fleet.staged_detail = f"{fleet.new_package['path'].rpartition('/')[2]}, rollback package {source}"
+
+
+def stage_installer(fleet: Fleet) -> None:
+    """Copy an installer to the node. The controller has verified its checksum."""
+    private = {"owner": "root", "group": "root", "mode": "0700"}
+    source = fleet.packages["new"]["path"]
+    fleet.host.call("ansible.builtin.file", path=fleet.stage_dir, state="directory", **private)
+    dest = f"{fleet.stage_dir}/{source.rpartition('/')[2]}"
+    fleet.installer = fleet.host.call("ansible.builtin.copy", src=source, dest=dest, **private)["dest"]
+
+
+def locate_rollback_package(fleet: Fleet, name: str, service: str | None = None) -> None:
+    """Find the package that the upgrade staged for its rollback. With a service, also check that it can be installed."""
+    options = _options(fleet, name, fleet.plan_node["from"])
+    fleet.old_package = fleet.host.call(
+        "node_package", **options, sources=["cache"], backup_id=fleet.plan_node["backup_id"], service=service
+    )
+
+
+def swap_options(fleet: Fleet) -> Result:
+    """Return the options of node_swap that every change has."""
+    return {
+        "id": fleet.plan_node["backup_id"],
+        "binary": fleet.binary,
+        "state_dir": fleet.state_dir,
+        "stall_timeout": fleet.swap_timeout,
+        "reconnect_timeout": fleet.reconnect_timeout,
+    }
+
+
+def swap_to_new(fleet: Fleet, **options: Any) -> Result:
+    """Change to the staged version, add the result to fleet_swap, and return it. options are the product's, of node_swap."""
+    packages = {
+        "package": swap_package(fleet.new_package),
+        "rollback_package": swap_package(fleet.old_package) if fleet.old_package else None,
+        "displaced": fleet.displaced_packages,
+    }
+    return _swap(fleet, {**packages, "rollback": fleet.rollback, **options})
+
+
+def swap_to_old(fleet: Fleet, **options: Any) -> Result:
+    """Return to the located rollback package, like swap_to_new. A requested rollback that fails is reversed."""
+    roll_forward = fleet.direction == "rollback" and fleet.rollback == "auto"
+    return _swap(
+        fleet,
+        {
+            "state": "restored",
+            "rollback_package": swap_package(fleet.old_package),
+            "roll_forward": roll_forward,
+            **options,
+        },
+    )
+
+
+def _swap(fleet: Fleet, options: Facts) -> Result:
+    result = fleet.host.call("node_swap", **{**swap_options(fleet), **options})
+    fleet.swap = swaps(fleet.swap, result)
+    return result

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record that describes a product to the engine, and the parts that several records share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role, S
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, parse
+
+
+class Installation(NamedTuple):
+    """How a product is recognized on a host. The role's variables ROLE_package and ROLE_service override the names."""
+
+    label: str
+    package: str
+    program: str
+    service: str
+    before: str = ""  # matches only older versions
+
+
+class Health(NamedTuple):
+    status: str  # ok, degraded, down or unknown
+    detail: str = ""
+
+
+def degraded_by(problem: str | None) -> Health:
+    return Health("degraded", problem) if problem else Health("ok")
+
+
+def api_health(node: Facts) -> Health:
+    """Return the health of a node whose record has server and api."""
+    problem = (
+        node.get("config_error") or node["api"]["message"] or "The API did not respond" if not node["server"] else ""
+    )
+    return Health("unknown", str(problem)) if problem else Health("ok")
+
+
+@dataclass(frozen=True)
+class Product(Role[S]):
+    """A role that upgrades or migrates a product. _plan/paths.py has its versions."""
+
+    footprint: Callable[[Facts], Iterable[str]]
+    """Lists what a change installs, edits, starts or leaves besides the package, given the host's variables after preflight."""
+    installations: Sequence[Installation] = ()
+    health: Callable[[Facts], Health] = api_health
+    """Judges a running node for the playbook status, given the fact ROLE_node."""
+    inventory_error: Callable[[Facts], str] = lambda _facts: ""
+    """Returns why the host's inventory entry does not identify one node, given its variables."""
+
+
+def crosses(facts: Facts, first: Release) -> tuple[bool, bool]:
+    """Return whether the node's version and its target are at least a version."""
+    old, new = (parse(text) for text in (facts["fleet_node"].get("version") or "", target_version(facts)))
+    return bool(old and old.release >= first), bool(new and new.release >= first)
+
+
+def package_footprint(facts: Facts) -> Iterator[str]:
+    found = facts.get("fleet_installation") or {}
+    if not (facts.get("fleet_packages") or {}).get("old"):
+        yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
+    yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
+    yield from (f"Removes the package {one['name']}" for one in facts.get("fleet_displaced") or ())
+    yield from (f"Keeps {path} in place of the package's" for path in found.get("kept", ()))
+    if found.get("noexec"):
+        yield "Runs the new binary for its tests from a temporary copy in /usr/lib/dbfleet"

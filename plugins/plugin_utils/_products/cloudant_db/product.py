@@ -1,0 +1,58 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of the database nodes of Apache CouchDB and Cloudant Local."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
+    Health,
+    Installation,
+    Product,
+    api_health,
+    crosses,
+    degraded_by,
+    package_footprint,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from ..cloudant.local import installer_footprint
+
+
+def footprint(facts: Facts) -> Iterator[str]:
+    yield "Sets maintenance mode until the node has caught up, and creates temporary databases named dbfleet_view_check_*"
+    if facts["fleet_node"].get("product") == "cloudant":
+        yield from installer_footprint()
+        return
+    yield from package_footprint(facts)
+    yield "Copies _security objects that the node missed from its peers"
+    if facts["fleet_node"].get("package_manager") == "dpkg":
+        yield "Sets the debconf answer couchdb/mode to none during the installation"
+    if crosses(facts, (3, 4)) == (False, True):
+        yield "Installs default.d/00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
+
+
+def health(node: Facts) -> Health:
+    if not (server := node["server"]):
+        return api_health(node)
+    if server["up"]["code"] != 200:
+        return degraded_by(f"/_up returns {server['up']['code']} {server['up']['status']}")
+    missing = sorted(set(server["membership"]["cluster_nodes"]) - set(server["membership"]["all_nodes"]))
+    return degraded_by(f"Not connected to {', '.join(missing)}" if missing else "")
+
+
+PRODUCT = Product(
+    name="cloudant_db",
+    scope=ProductScope,
+    steps=(),
+    footprint=footprint,
+    installations=[
+        Installation("couchdb", "couchdb", "beam.smp", "couchdb"),
+        Installation("cloudant", "cloudant-dbnode", "beam.smp", "cloudant"),
+    ],
+    health=health,
+)

@@ -1,0 +1,43 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of the load balancers of Cloudant Local and Apache CouchDB."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
+    Health,
+    Installation,
+    Product,
+    degraded_by,
+    package_footprint,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from ..cloudant.local import installer_footprint
+
+
+def footprint(facts: Facts) -> Iterator[str]:
+    yield "Stops keepalived during the change, so that another balancer takes the virtual address"
+    yield from installer_footprint() if facts["fleet_node"].get("product") == "cloudant" else package_footprint(facts)
+
+
+def health(node: Facts) -> Health:
+    return degraded_by("The load balancer is out of service" if node["mark"] else node["config_error"])
+
+
+PRODUCT = Product(
+    name="cloudant_lb",
+    scope=ProductScope,
+    steps=(),
+    footprint=footprint,
+    installations=[
+        Installation("cloudant (load balancer)", "cloudant-lbnode", "haproxy", "haproxy"),
+        Installation("haproxy", "haproxy", "haproxy", "haproxy"),
+    ],
+    health=health,
+)

@@ -1,0 +1,29 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of the migration of CouchDB or Cloudant Local databases to a new cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
+    Product,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+
+def footprint(_facts: Facts) -> Iterator[str]:
+    yield "Creates databases and users in the new cluster, and _replicator documents that hold both passwords until the finish"
+    yield "Exempts the administrator from validate_doc_update there, with a temporary revision of each design document"
+    yield "Builds the views, and creates temporary databases named dbfleet_function_check_*, on both clusters"
+
+
+PRODUCT = Product(
+    name="cloudant_to_new_cluster",
+    scope=ProductScope,
+    steps=(),
+    footprint=footprint,
+)

@@ -1,0 +1,163 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings and facts of the role influxdb. Its meta/argument_specs.yml describes the settings."""
+
+from __future__ import annotations
+
+from typing import Any, cast
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
+
+from .node import extra_queries
+from .records import InfluxNode
+from .settings import PACKAGED_PATH
+from .verification import local_url
+
+
+class InfluxServer(ProductScope):
+    """What the steps need that check and verify data, on a standalone server or on a cluster's data node."""
+
+    ca_path = Setting(text)
+    validate_certs = Setting(flag)
+    admin_user = Setting(text)
+    admin_password = Setting(text)
+    timeout = Setting(int)
+    ready_timeout = Setting(int)
+    compaction_guard = Setting(flag)
+    verify_method = Setting(text, "influxdb_verify_method", "auto")
+    row_budget = Setting(int, "influxdb_fingerprint_row_budget", 0)
+
+    node = Fact[Any]({})
+    unverified = Fact[Result]({}, "influxdb_unverified")  # an earlier change without a verdict
+    uses_snapshot = Fact(False, "influxdb_uses_snapshot")
+    data_check = Fact[Result]({}, "influxdb_data_checked")  # the result of influxdb_data_check
+
+    @property
+    def api_client(self) -> Host:
+        """Runs the modules that query the HTTP API."""
+        raise NotImplementedError
+
+    @property
+    def api(self) -> Facts:
+        """host, port and ssl of the HTTP API, as api_client reaches it."""
+        raise NotImplementedError
+
+    @property
+    def login(self) -> Facts:
+        return {"username": self.admin_user or None, "password": self.admin_password or None, "timeout": self.timeout}
+
+    @property
+    def api_options(self) -> Facts:
+        """The connection options of a module that api_client runs."""
+        return {**self.api, "validate_certs": self.validate_certs, "ca_path": self.ca_path or None, **self.login}
+
+    @property
+    def local_options(self) -> Facts:
+        """The connection options of a module that runs on the node."""
+        http = self.node["settings"]["http"]
+        return {
+            "url": local_url(self.node),
+            "certificate": http["certificate"] if http["https"] else None,
+            **self.login,
+        }
+
+    @property
+    def directories(self) -> Facts:
+        return {name: self.node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")}
+
+
+class InfluxDB(InfluxServer):
+    """A standalone server."""
+
+    prefix = "influxdb_"
+
+    package = Setting(text)
+    service = Setting(text)
+    program = Setting(text)
+    config_path = Setting(text)
+    config_method = Setting(text)
+    api_delegate = Setting(text)
+    api_host = Setting(text)
+    api_port = Setting(int)
+    backup = Setting(text)
+    metastore_attempts = Setting(int)
+    convert_shards = Setting(flag)
+    tsm_program = Setting(text)
+    trial = Setting(text)
+    rollback_data = Setting(text)
+
+    node = Fact(cast(InfluxNode, {}))
+    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    merge = Fact[Result]({})  # sha256 and announced, of influxdb_config
+    announced = Fact[list[Facts]]([])  # the changes of the service that staging predicted
+    tries = Fact(False)  # a trial precedes the restart
+    backup_plan = Fact[Result]({})  # the options of the tasks in backup.yml
+    metastore = Fact[Facts | None](None)  # that option of node_swap
+    attempt = Fact(1)
+    retries = Fact(False)
+
+    @property
+    def api_client(self) -> Host:
+        return self.host.via(self.api_delegate)
+
+    @property
+    def api(self) -> Facts:
+        http = self.node["settings"]["http"]
+        host = self.api_host or (http["host"] if self.api_delegate == self.host.name else self.host.address)
+        return {"host": host, "port": self.api_port or http["port"], "ssl": http["https"]}
+
+    @property
+    def binary(self) -> str:
+        return str(self.node["package"].get("binary", self.program))
+
+    @property
+    def unit_options(self) -> Facts:
+        """The options of a module that starts a test server as the service would."""
+        unit = self.node["service"]
+        return {
+            "program": self.binary,
+            "service": self.service,
+            "user": unit["user"],
+            "environment_files": unit["environment_files"],
+        }
+
+    @property
+    def staged_config(self) -> str:
+        return f"{self.fleet.stage_dir}/{'influxdb' if self.fleet.direction == 'upgrade' else 'rollback'}.conf"
+
+    @property
+    def staged_converter(self) -> str:
+        return f"{self.fleet.stage_dir}/influx_tsm"
+
+    @property
+    def restores(self) -> bool:
+        """Whether this run replaces the data with the snapshot."""
+        return self.rollback_data == "snapshot" and self.fleet.direction == "rollback"
+
+    @property
+    def rollback_is_staged(self) -> bool:
+        fleet = self.fleet
+        return fleet.direction == "rollback" and fleet.node["stages_rollback"] and not fleet.recovery["unfinished"]
+
+    def query_server(self) -> Result:
+        """Return the server's version, metadata and shards, or the error."""
+        gather = ["version", "metadata", "shards", *extra_queries(self.node)]
+        return self.api_client.attempt("influxdb_info", **self.api_options, gather=gather)
+
+    def merge_options(self, dest: str | None) -> Facts:
+        """Return the options of influxdb_config for the upgrade."""
+        return {
+            "path": self.node["config_path"],
+            "program": self.binary,
+            "method": self.config_method,
+            "packaged": self.candidate["conffiles"][PACKAGED_PATH],
+            "from_version": self.node["version"],
+            "to_version": self.fleet.target_version,
+            "environment": self.node["environment"],
+            "dest": dest,
+        }

@@ -1,0 +1,134 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks a server's data, saves its baseline, and compares with that. The data nodes of a cluster use these too."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result, Verification
+
+from ..node import has_raft
+from ..scope import InfluxServer
+from ..verification import (
+    combined,
+    data_findings,
+    missing,
+    snapshot_obstacle,
+    stale_baseline,
+)
+
+
+def _read_options(db: InfluxServer) -> Facts:
+    fleet = db.fleet
+    return {
+        **db.directories,
+        **db.local_options,
+        "cluster": "kind" in db.node,
+        "level": fleet.verify_level,
+        "workers": fleet.workers,
+        "bandwidth": fleet.bandwidth,
+        "checkpoint": f"{fleet.cache_dir}/checkpoints",
+        "reconnect_timeout": fleet.reconnect_timeout,
+    }
+
+
+def check_data(db: InfluxServer) -> None:
+    """Check the files, and that the running version serves them. Choose the verification method."""
+    fleet = db.fleet
+    # What an earlier attempt found unserved must not fail this one again.
+    query_all = bool(db.node["state"]["unproved"]) or "data-missing" in fleet.accept
+    db.data_check = check = db.host.call(
+        "influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), query_all=query_all
+    )
+    obstacle = snapshot_obstacle(db.node, check["snapshot"], db.verify_method)
+    fleet.findings += data_findings(check, obstacle)
+    fleet.node = {**fleet.node, "snapshot_bytes": 0 if obstacle else check["snapshot"]["bytes"]}
+    db.uses_snapshot = not obstacle
+
+
+def inspect_snapshots(db: InfluxServer, backup_dir: str, check_restore: bool = False) -> Result:
+    """Return the snapshots of a change, and continue with the verification method that it began with."""
+    found = db.host.call("influxdb_snapshot_info", backup_dir=backup_dir, **db.directories, check_restore=check_restore)
+    db.uses_snapshot = found["in_use"]
+    return found
+
+
+def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
+    level = "metadata" if db.uses_snapshot and not baseline else db.fleet.verify_level
+    return db.api_client.call(
+        "influxdb_fingerprint", **db.api_options, level=level, values=True, row_budget=db.row_budget, baseline=baseline
+    )
+
+
+def save_baseline(db: InfluxServer) -> None:
+    """fingerprint.json marks a change as unverified until it has a verdict, so it is written last."""
+    directory = db.fleet.backup_dir
+    if db.uses_snapshot:
+        db.host.write_json(f"{directory}/checked.json", db.data_check["baseline"])
+    fingerprint = _fingerprint(db)["fingerprint"]
+    if fingerprint["skipped"]:
+        fail_on(objection({"skipped": fingerprint["skipped"]}, db.fleet.accept))
+    db.host.write_json(f"{directory}/fingerprint.json", fingerprint)
+
+
+def save_rollback_baseline(db: InfluxServer, may_query: bool = True) -> None:
+    """A rollback must keep what was written since the upgrade, so it gets a baseline of its own. Nothing here may prevent it."""
+    fleet, directory = db.fleet, db.fleet.backup_dir
+    snapshots = inspect_snapshots(db, directory)
+    # 0.10 and 0.11 continue with the metadata from before the upgrade, so the first fingerprint remains their baseline.
+    is_renewable = not has_raft(fleet.plan_node["from"])
+    if is_renewable and not snapshot_obstacle(db.node, snapshots["next"], db.verify_method):
+        db.uses_snapshot = True
+    if db.uses_snapshot and "kind" not in db.node:
+        return
+    verdicts = db.host.call("ansible.builtin.find", paths=directory, patterns=["proved.json", "accepted.json"])["files"]
+    # After an upgrade without a verdict, the first fingerprint stays: a new one would hide what the upgrade lost.
+    if verdicts and is_renewable and may_query and (db.uses_snapshot or "kind" not in db.node):
+        try:
+            db.host.write_json(f"{directory}/fingerprint.json", _fingerprint(db)["fingerprint"])
+        except FleetError as error:
+            fleet.findings += [stale_baseline(str(error))]
+    for verdict in () if db.uses_snapshot else verdicts:  # with snapshots, node_swap sets the verdict aside
+        db.host.remove(verdict["path"])
+
+
+def compare(db: InfluxServer, backup_dir: str) -> Verification:
+    """Compare the data with the baseline of a change."""
+    verified = db.host.call("influxdb_data_verify", backup_dir=backup_dir, **_read_options(db))
+    by_query: Verification = {}
+    if verified["needs_fingerprint"]:
+        if not (before := read_note(db.host.slurp(f"{backup_dir}/fingerprint.json"))):
+            raise FleetError(
+                f"{backup_dir}/fingerprint.json, the fingerprint from before the change, is missing",
+                remedy="compare the data manually, or roll back",
+            )
+        by_query = query_record(before, _fingerprint(db, before))
+    return combined(verified["comparison"], by_query, db.fleet.accept)
+
+
+def compare_and_mark(db: InfluxServer, backup_dir: str) -> None:
+    """Compare the data, and mark the change as verified on the node unless the data or the service differs."""
+    comparison = compare(db, backup_dir)
+    if not objection(comparison) and not db.fleet.service.get("objection"):
+        db.host.write_json(f"{backup_dir}/proved.json", comparison)
+    db.fleet.fingerprint = comparison
+
+
+def compare_earlier_change(db: InfluxServer) -> None:
+    """An unverified change keeps its baseline, because a new one would hide any loss."""
+    comparison = compare(db, db.fleet.backup_dir_of(db.unverified["id"]))
+    db.fleet.findings += missing(db.unverified, comparison)
+    db.unverified = {**db.unverified, "comparison": comparison}
+
+
+def save_earlier_verdict(db: InfluxServer) -> None:
+    """A run only gets here if any differences of the earlier change were accepted."""
+    if change := db.unverified:
+        name = "accepted" if change["comparison"]["differences"] else "proved"
+        db.host.write_json(f"{db.fleet.backup_dir_of(change['id'])}/{name}.json", change["comparison"])

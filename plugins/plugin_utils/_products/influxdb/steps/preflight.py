@@ -1,0 +1,119 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Collects the findings for an upgrade, a rollback or a recovery, without changing the node."""
+
+from __future__ import annotations
+
+import posixpath
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts
+
+from ..indexes import rollback_index_findings
+from ..node import has_raft
+from ..preflight import LOST, node_findings, with_copies
+from ..rollback import metadata_loss_findings
+from ..scope import InfluxDB
+from ..summaries import config_summary
+from ..trial import trial_outcome
+from ..verification import (
+    restore_findings,
+)
+from . import data
+from .service import carry_back_config, observe_service
+from .trial import plan_trial
+
+
+def preflight(db: InfluxDB) -> None:
+    fleet = db.fleet
+    upgrades = fleet.direction == "upgrade"
+    if upgrades and not fleet.is_at_target(db.node["version"]):
+        _check_upgrade(db)
+    elif upgrades or (fleet.direction == "rollback" and fleet.recovery["last"]):
+        fleet.findings = node_findings(db.node, fleet.target_version, db.candidate, {}, {}, fleet.direction)
+        fleet.config = {}
+    if fleet.has_finding(LOST):
+        _find_metastore_copies(db)
+    if not upgrades and db.node["settings"] is not None:
+        _check_rollback(db)
+    if db.unverified:
+        observe_service(db, "compared", fleet.backup_dir_of(db.unverified["id"]))
+        fleet.findings += fleet.service["findings"]
+        data.compare_earlier_change(db)
+
+
+def _check_upgrade(db: InfluxDB) -> None:
+    fleet, node = db.fleet, db.node.copy()
+    is_fresh = node["settings"] is not None and not node["resume"]
+    merged: Facts = {"findings": []}
+    if is_fresh and not node["installed_over_raft"] and "conffiles" in db.candidate:
+        merged = db.host.attempt(
+            "influxdb_config", **db.merge_options(db.staged_config if db.host.check_mode else None)
+        )
+    node["rehearsal"] = {}
+    if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
+        node["rehearsal"] = db.host.call("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
+    rollback_package = {} if node["resume"] else packages.find_rollback_package(fleet, db.package, node["version"])
+    http = (node["settings"] or {}).get("http", {})
+    node["tls_files"] = [db.host.stat(http[name], follow=True) for name in ("certificate", "key") if http.get("https")]
+
+    fleet.findings = node_findings(node, fleet.target_version, db.candidate, merged, rollback_package)
+    fleet.config = config_summary(merged)
+    packages.check_installation(
+        fleet,
+        db.candidate,
+        replaced=[node["config_path"]],
+        resumes=bool(node["resume"]),
+        directories=node.get("directories"),
+        service=db.service,
+        keep_unit=node.get("keeps_unit"),
+    )
+    # This reads all data, so it is left out for a node that is refused anyway.
+    if node["server"] and not node["resume"] and not fleet.has_errors:
+        data.check_data(db)
+        plan_trial(db, fleet.target_version)
+
+
+def _find_metastore_copies(db: InfluxDB) -> None:
+    found = db.host.call(
+        "ansible.builtin.find",
+        paths=[posixpath.dirname(db.node["settings"]["meta_dir"]), db.fleet.state_dir],
+        patterns=["raft.db*", "meta.db*", "meta.[0-9]*"],
+        recurse=True,
+        depth=6,
+    )
+    db.fleet.findings = with_copies(db.fleet.findings, found)
+
+
+def _check_rollback(db: InfluxDB) -> None:
+    """An unfinished change is rolled back without a check of its data and metadata: its node may be down."""
+    fleet, last = db.fleet, db.fleet.recovery["last"]
+    finished = last if db.rollback_is_staged else None
+    if finished and has_raft(finished["source"]):
+        _check_lost_metadata(db, finished)
+    if finished and db.node["server"] and not db.restores:
+        data.check_data(db)
+        plan_trial(db, finished["source"])
+    elif finished:
+        why = "the snapshot replaces the current data" if db.restores else "the server does not respond"
+        fleet.findings += trial_outcome({"msg": why, "reason": "unsupported"}, finished["source"], [], "auto")[
+            "findings"
+        ]
+    fleet.findings += rollback_index_findings(db.node, fleet.recovery, fleet.direction, db.data_check)
+    if finished:
+        carry_back_config(db, finished)
+    if db.restores and (change := fleet.recovery["unfinished"] or last):
+        snapshots = data.inspect_snapshots(db, fleet.backup_dir_of(change["id"]), check_restore=True)
+        fleet.findings += restore_findings(snapshots, db.node)
+
+
+def _check_lost_metadata(db: InfluxDB, change: Change) -> None:
+    """0.10 and 0.11 continue with the metadata from before the upgrade."""
+    settings, directory = db.node["settings"], f"{db.fleet.backup_dir_of(change['id'])}/metastore"
+    current = f"{settings['meta_dir']}/meta.db"
+    if db.host.stat(current)["stat"]["exists"]:
+        backup = "{}/{attempt}/{file}".format(directory, **db.host.read_json(f"{directory}/verified.json"))
+        before, now = (db.host.call("influxdb_metastore_info", path=path) for path in (backup, current))
+        db.fleet.findings += metadata_loss_findings(before, now, change["source"], settings["requires_login"])

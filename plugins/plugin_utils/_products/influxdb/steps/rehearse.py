@@ -1,0 +1,100 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of the role influxdb_rehearse, which runs a trial without an upgrade."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role, flag
+
+from ..scope import InfluxDB
+from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
+from .detection import read_repository_package
+from .trial import run_trial, trial_id
+
+PROBE = 'echo "machine=$(uname -m)"; ! rpm -q --whatprovides rpm >/dev/null 2>&1 || echo packages=rpm'
+
+
+def select_package(db: InfluxDB) -> None:
+    fleet = db.fleet
+    fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, db.host.shell(PROBE)["stdout"])
+
+
+def lock(db: InfluxDB) -> None:
+    fleet = db.fleet
+    if db.node["version"] == fleet.target_version:  # detection read only a newer package
+        read_repository_package(db)
+    fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))
+    options = {"target": fleet.target_version, "path": "influxdb_rehearse", "break_lock": fleet.break_lock}
+    db.host.call("node_lock", state_dir=fleet.state_dir, run_id=trial_id(db), **options)
+
+
+def _run_trial(db: InfluxDB, **options: Any) -> Result:
+    """A rehearsal has no preflight, and stages its package in the trial's directory."""
+    return run_trial(
+        db, verify_files=True, replace=False, memory_limit=db.variables["influxdb_rehearse_memory_limit"], **options
+    )
+
+
+def stage(db: InfluxDB) -> None:
+    fleet, directory = db.fleet, f"{db.fleet.state_dir}/trial"
+    db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
+    if "memory_limit_bytes" not in (resources := _run_trial(db, dry_run=True)):
+        raise FleetError(resources["msg"])
+    fleet.new_package = db.host.call(
+        "node_package",
+        name=db.package,
+        binary=fleet.binary,
+        version=fleet.target_version,
+        dest=directory,
+        src=fleet.packages["new"].get("path"),
+        sources=["repository"],
+        sha256=db.candidate.get("sha256") or None,
+    )
+    db.host.call("influxdb_config", **db.merge_options(f"{directory}/influxdb.conf"))
+    fleet.entered = True
+
+
+def try_restart(db: InfluxDB) -> None:
+    fleet = db.fleet
+    result = _run_trial(db, package=fleet.new_package["path"], config=f"{fleet.state_dir}/trial/influxdb.conf")
+    db.host.set(fleet_outcome=trial_outcome(result, fleet.target_version, fleet.accept))
+
+
+def clean_up(db: InfluxDB) -> None:
+    db.host.call("influxdb_trial", state="absent", state_dir=db.fleet.state_dir)
+    if not db.host.check_mode:
+        db.host.call("node_lock", state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
+
+
+def record_failure(db: InfluxDB) -> None:
+    db.fleet.outcome = {
+        "status": "failed" if db.fleet.entered else "refused",
+        "reason": reason(db.variables["ansible_failed_result"]),
+    }
+
+
+def report(db: InfluxDB) -> None:
+    run = db.fleet.run
+    results = trial_report(run.selected_hosts, db.host.hostvars, run.id)
+    db.host.set(influxdb_rehearse_report=results)
+    Display().display("\n".join(trial_lines(results)))
+    if not (db.host.check_mode or flag(run.settings["plan_only"])):
+        files.write(Path(run.settings["report_dir"]).expanduser(), {"rehearsal.json": files.dumped(results)})
+
+
+REHEARSE = Role(
+    "influxdb_rehearse", InfluxDB, (select_package, lock, stage, try_restart, clean_up, record_failure, report)
+)

@@ -1,0 +1,49 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stages a requested rollback, and returns a server to its old version."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+
+from .. import arguments
+from ..node import has_raft
+from ..scope import InfluxDB
+from . import data
+from .service import carry_back_config, observe_service
+from .upgrade import locate_metastore_backup, swap_options
+
+
+def stage_old_version(db: InfluxDB) -> None:
+    packages.locate_rollback_package(db.fleet, db.package, db.service)
+    if change := db.fleet.recovery["last"]:
+        carry_back_config(db, change, db.staged_config)
+
+
+def save_known_problems(db: InfluxDB) -> None:
+    """After an unverified upgrade, what the new version does not serve may be what the rollback must bring back."""
+    if db.data_check and not db.node["state"]["unproved"]:
+        db.host.write_json(f"{db.fleet.backup_dir}/checked-rollback.json", {**db.data_check["baseline"], "files": {}})
+
+
+def prepare_rollback(db: InfluxDB) -> None:
+    fleet = db.fleet
+    packages.locate_rollback_package(fleet, db.package)
+    locate_metastore_backup(db)
+    data.save_rollback_baseline(db)
+    # A restored snapshot, 0.10 and 0.11 have the metadata from before the upgrade, and so keep its baseline.
+    if db.rollback_is_staged and db.node["server"] and not (db.restores or has_raft(fleet.plan_node["from"])):
+        observe_service(db, "recorded", fleet.backup_dir)
+
+
+def restore(db: InfluxDB) -> None:
+    db.fleet.serving = db.fleet.plan_node["from"]
+    config = {"src": db.staged_config, "dest": db.node["config_path"], "replaces": db.merge.get("sha256")}
+    packages.swap_to_old(
+        db.fleet,
+        **swap_options(db),
+        rollback_files=[config] if db.rollback_is_staged else [],
+        shards=arguments.conversion(db.node, db.staged_converter),
+    )

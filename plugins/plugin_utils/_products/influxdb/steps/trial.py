@@ -1,0 +1,68 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tries the restart on a clone of the data."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+from .. import arguments
+from ..indexes import storage
+from ..scope import InfluxDB
+from ..trial import trial_outcome, trial_refusal
+
+
+def trial_id(db: InfluxDB) -> str:
+    """With the host name in it, two inventory names of one machine do not share a lock."""
+    return f"{db.fleet.run.id}-{db.host.name}"
+
+
+def run_trial(db: InfluxDB, dry_run: bool = False, **options: Any) -> Result:
+    """Return the result of influxdb_trial, or its error. A dry run checks only memory and disk space."""
+    fleet = db.fleet
+    return (db.host.dry_run if dry_run else db.host).attempt(
+        "influxdb_trial",
+        state_dir=fleet.state_dir,
+        run_id=trial_id(db),
+        **db.directories,
+        **db.unit_options,
+        **db.local_options,
+        package_bytes=sum(int(db.candidate.get(key) or 0) for key in ("size", "installed_size")),
+        process=db.node["service"]["pid"] or 0,
+        ready_timeout=db.ready_timeout,
+        reconnect_timeout=fleet.reconnect_timeout,
+        workers=fleet.workers,
+        bandwidth=fleet.bandwidth,
+        level=fleet.verify_level,
+        accept_damage="data-damaged" in fleet.accept,
+        force=db.trial == "always",
+        **{"config": db.staged_config, "verify_files": False, "replace": True, **options},
+    )
+
+
+def plan_trial(db: InfluxDB, version: str) -> None:
+    refusal = trial_refusal(db.node, version, {}, db.trial)
+    result = {"msg": refusal, "reason": "unsupported"} if refusal else run_trial(db, dry_run=True)
+    outcome = trial_outcome(result, version, db.fleet.accept, db.trial)
+    db.tries = outcome["status"] == "ready"
+    db.fleet.findings += outcome["findings"]
+
+
+def try_restart(db: InfluxDB) -> None:
+    fleet, baseline = db.fleet, db.data_check["baseline"]
+    old, new = fleet.plan_node["from"], fleet.plan_node["to"]
+    version = new
+    options: Facts = {"package": fleet.new_package.get("path")}
+    if fleet.direction == "rollback":
+        undone = {"left_by_new": arguments.left_by_new(db.node, old, new), "storage": storage(db.node, old, new)}
+        version, options = old, {"package": fleet.old_package["path"], **undone}
+    outcome = trial_outcome(run_trial(db, **options, exclude=baseline["damaged"]), version, fleet.accept, db.trial)
+    db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
+    fleet.findings += outcome["findings"]
+    fleet.staged_detail = "; ".join(filter(None, [fleet.staged_detail, outcome["detail"]]))
+    # A shard whose loss is accepted must not fail the verification again.
+    db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": baseline["damaged"] + outcome["lost_shards"]}}

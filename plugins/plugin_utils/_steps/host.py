@@ -1,0 +1,151 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""An inventory host as a step sees it: its variables, the facts that the step sets, and the modules that it can run."""
+
+from __future__ import annotations
+
+import base64
+import copy
+import json
+from collections import ChainMap
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, Protocol
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Result
+
+from .errors import ModuleError
+
+
+class Modules(Protocol):
+    """What a host needs of executor.Executor."""
+
+    def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result: ...
+    def shell(self, command: str) -> Result: ...
+    def define(self, facts: Facts) -> None: ...
+
+
+class Lazy(Mapping[str, Any]):
+    """A mapping whose values are converted when they are first read."""
+
+    def __init__(self, source: Facts, convert: Callable[[Any], Any]) -> None:
+        self._source, self._convert = source, convert
+        self.cache: Result = {}
+
+    def __getitem__(self, name: str) -> Any:
+        if name not in self.cache:
+            if name not in self._source:
+                raise KeyError(name)
+            self.cache[name] = self._convert(self._source[name])
+        return self.cache[name]
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._source
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._source)
+
+    def __len__(self) -> int:
+        return len(self._source)
+
+
+def plain(value: Any) -> Any:
+    """Return a copy of a variable's value in built-in containers, with vault secrets decrypted."""
+    if isinstance(value, Mapping):
+        return {key: plain(item) for key, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [plain(item) for item in value]
+    return value.data if getattr(value, "__ENCRYPTED__", False) is True else value
+
+
+class Host:
+    """The host of a step. A module's name without a dot is one of this collection, and an argument of None is omitted."""
+
+    def __init__(self, variables: Facts, render: Callable[[Any], Any], modules: Modules, check_mode: bool) -> None:
+        self.name = str(variables["inventory_hostname"])
+        self.check_mode = check_mode
+        self.facts: Result = {}
+        """The facts that this step has set."""
+        self._rendered = Lazy(variables, lambda value: plain(render(value)))
+        self.variables: Facts = ChainMap(self.facts, self._rendered)  # type: ignore[arg-type]
+        """Everything that the task sees, including role defaults and play variables."""
+        self.hostvars: HostVars = Lazy(variables["hostvars"], self._with_own_facts)
+        self.failed_task: Facts = variables.get("ansible_failed_task") or {}
+        """In a rescue section: name, action and no_log."""
+        self._modules = modules
+        self._dry_run = False
+        self._delegate: str | None = None
+
+    def _with_own_facts(self, variables: Facts) -> Facts:
+        found = Lazy(variables, plain)
+        return ChainMap(self.facts, found) if variables["inventory_hostname"] == self.name else found  # type: ignore[arg-type]
+
+    @property
+    def address(self) -> str:
+        """The inventory's address of the host."""
+        return str(self.hostvars[self.name].get("ansible_host") or self.name)
+
+    def set(self, **facts: Any) -> None:
+        """Set facts for the rest of this step, and for later tasks."""
+        facts = plain({**facts, **{RELEASED_NAMES[name]: facts[name] for name in facts.keys() & RELEASED_NAMES}})
+        self.facts.update(facts)
+        self._modules.define(facts)
+        self._rendered.cache.clear()  # a default may refer to a fact
+
+    @property
+    def dry_run(self) -> Host:
+        """The same host, whose modules run in check mode and do not count as changes."""
+        host = copy.copy(self)
+        host._dry_run = True
+        return host
+
+    def via(self, delegate: str) -> Host:
+        """Return the same host, whose modules run on a delegate without become."""
+        host = copy.copy(self)
+        host._delegate = delegate
+        return host
+
+    def attempt(self, module: str, /, **arguments: Any) -> Result:
+        """Run a module and return its result, also if it failed."""
+        given = {name: value for name, value in arguments.items() if value is not None}
+        name = module if "." in module else f"dbfleet.upgrade.{module}"
+        result = self._modules.run(name, plain(given), self._dry_run, self._delegate)
+        if facts := result.pop("ansible_facts", None):
+            self.set(**facts)
+        return result
+
+    def call(self, module: str, /, **arguments: Any) -> Result:
+        """Run a module and return its result. Raises ModuleError if it failed."""
+        result = self.attempt(module, **arguments)
+        if result.get("failed"):
+            raise ModuleError(result)
+        return result
+
+    def shell(self, command: str) -> Result:
+        """Run a command on a node that may have no Python, also in check mode."""
+        return self._modules.shell(command)
+
+    def slurp(self, path: str) -> Result:
+        """Return a file as the module slurp does: with content, or with msg if it cannot be read."""
+        return self.attempt("ansible.builtin.slurp", src=path)
+
+    def stat(self, path: str, follow: bool = False) -> Result:
+        """Return the result of the module stat, with the path as item."""
+        return {**self.call("ansible.builtin.stat", path=path, follow=follow, get_checksum=False), "item": path}
+
+    def read_json(self, path: str) -> Any:
+        """Return a JSON document from the node. Raises FleetError if it cannot be read."""
+        try:
+            return json.loads(base64.b64decode(self.call("ansible.builtin.slurp", src=path)["content"]))
+        except ValueError as error:
+            raise FleetError(f"{path} is not valid JSON: {error}") from error
+
+    def write_json(self, path: str, document: Any) -> None:
+        """Write a JSON document into the state directory."""
+        self.call("node_note", path=path, content=json.dumps(document))
+
+    def remove(self, path: str) -> None:
+        self.call("ansible.builtin.file", path=path, state="absent")

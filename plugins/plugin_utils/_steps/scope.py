@@ -1,0 +1,108 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Declares a role's variables and facts as typed attributes, so that mypy checks the steps that use them."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, ClassVar, Generic, TypeVar
+
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from .host import Host
+
+T = TypeVar("T")
+S = TypeVar("S", bound="Scope")
+
+REQUIRED: Any = object()
+
+
+def text(value: Any) -> str:
+    return "" if value is None else str(value)
+
+
+def flag(value: Any) -> bool:
+    return bool(boolean(value, strict=False))
+
+
+def raw(value: Any) -> Any:
+    return value
+
+
+class Setting(Generic[T]):
+    """A variable that the user sets. convert types it, because -e name=value passes text.
+
+    Its name is the scope's prefix and the attribute's name, unless one is given.
+    """
+
+    def __init__(self, convert: Callable[[Any], T], name: str = "", default: Any = REQUIRED) -> None:
+        self._convert, self._name, self.default = convert, name, default
+
+    def __set_name__(self, owner: type, attribute: str) -> None:
+        self._attribute = attribute
+
+    def name_in(self, scope: type[Scope]) -> str:
+        return self._name or scope.prefix + self._attribute
+
+    def __get__(self, scope: Scope, owner: type[Scope]) -> T:
+        name = self.name_in(owner)
+        value = scope.variables.get(RELEASED_NAMES.get(name, name), self.default)
+        if value is REQUIRED:
+            raise FleetError(scope.undefined.format(name))
+        try:
+            return self._convert(copy.deepcopy(value) if value is self.default else value)
+        except (TypeError, ValueError):
+            raise FleetError(
+                f"The value of {name} is not valid", remedy="see the role's reference for its type"
+            ) from None
+
+
+class Fact(Setting[T]):
+    """A fact that steps set for later tasks. Assign a new value: a change in place is not published."""
+
+    def __init__(self, initial: T = REQUIRED, name: str = "") -> None:
+        super().__init__(raw, name, initial)
+
+    def __set__(self, scope: Scope, value: T) -> None:
+        scope.host.set(**{self.name_in(type(scope)): value})
+
+
+class Scope:
+    """The settings and facts that share a prefix."""
+
+    prefix: ClassVar[str]
+    undefined: ClassVar[str] = "The variable {} is not defined"
+
+    def __init__(self, host: Host) -> None:
+        self.host = host
+
+    @property
+    def variables(self) -> Facts:
+        return self.host.variables
+
+    @classmethod
+    def declared(cls) -> Iterator[tuple[str, Setting[Any]]]:
+        """Yield the name and declaration of each setting and fact."""
+        attributes = {name: value for base in reversed(cls.__mro__) for name, value in vars(base).items()}
+        return ((one.name_in(cls), one) for one in attributes.values() if isinstance(one, Setting))
+
+    def reset(self) -> None:
+        """Give every fact its initial value. A playbook may import several runs, and none may see an earlier one's results."""
+        self.host.set(**{name: one.default for name, one in self.declared() if isinstance(one, Fact)})
+
+
+@dataclass(frozen=True)
+class Role(Generic[S]):
+    """The steps that a role's tasks can name as ROLE.FUNCTION. What a step returns is added to its task's result."""
+
+    name: str
+    scope: type[S]
+    steps: Sequence[Callable[[S], Facts | None]]
