@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import os
-import tempfile
 from dataclasses import replace
 from typing import Any
 
@@ -17,6 +16,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     DIRECTIONS,
@@ -116,14 +116,10 @@ def _same_file(saved: str | None, dest: str) -> bool:
 
 
 def _save(plan: Plan, path: str) -> None:
-    directory = os.path.dirname(os.path.abspath(path))
     try:
-        os.makedirs(directory, exist_ok=True)
-        handle, partial = tempfile.mkstemp(prefix=".plan-", dir=directory)
-        with os.fdopen(handle, "w", encoding="utf-8") as file:
-            json.dump(plan.to_dict(), file, indent=2)
-            file.write("\n")
-        os.replace(partial, path)
+        os.makedirs(os.path.dirname(os.path.abspath(path)), exist_ok=True)
+        with replacing(path, f".{os.getpid()}") as stream:
+            stream.write(json.dumps(plan.to_dict(), indent=2).encode() + b"\n")
     except OSError as error:
         raise FleetError(
             f"The plan cannot be written to {path}: {error.strerror or error}",

@@ -18,6 +18,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import ARGUMENTS, holder
 
 PROC = Path("/proc")
@@ -90,11 +91,8 @@ def start_of(pid: int, proc: Path = PROC) -> str | None:
     if not (proc / "self").exists():
         shown = subprocess.run(["ps", "-o", "lstart=", "-p", str(pid)], capture_output=True, text=True, check=False)
         return shown.stdout.strip() or None
-    try:
-        fields = (proc / str(pid) / "stat").read_text(encoding="utf-8", errors="replace").rpartition(")")[2].split()
-    except OSError:
-        return None
-    return None if fields[0] in "ZX" else fields[19]
+    found = procfs.stat(pid, str(proc))
+    return str(found.ticks) if found and found.is_alive else None
 
 
 def user() -> str:

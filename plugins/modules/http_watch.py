@@ -127,51 +127,157 @@ outages:
       type: str
 """
 
+import errno
 import os
 import time
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.watch import (
-    ARGUMENTS,
-    END_SLACK,
-    WatchFiles,
-    is_alive,
-    stopped,
-    watch,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach, wait_until
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, describe
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult  # noqa: F401
+
+    Record = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["started", "stopped"], "required": True},
+    "path": {"type": "path", "required": True},
+    "url": {"type": "str"},
+    "ca_path": {"type": "path"},
+    "interval": {"type": "float", "default": 0.1},
+    "timeout": {"type": "float", "default": 1.0},
+    "limit": {"type": "float", "default": 7200.0},
+    "driver": {"type": "int"},
+}
+END_SLACK = 5.0
 
-def start(parameters, notes):
+
+class WatchFiles(object):
+    """A watch's record file, and the flag file that stops it."""
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self.path = path
+        self._stop_file = path + ".end"
+
+    def begin(self, url):
+        # type: (str) -> Record
+        directory = os.path.dirname(self.path)
+        if not os.path.isdir(directory):
+            os.makedirs(directory, 0o700)
+        record = {"url": url, "requests": 0, "failures": 0, "slowest": 0.0, "outages": [], "finished": False}  # type: Record
+        self.save(record)
+        return record
+
+    def save(self, record):
+        # type: (Record) -> None
+        """A watch must not end because a disk is full."""
+        try:
+            write_json(self.path, record)
+        except EnvironmentError:
+            return
+
+    def read(self):
+        # type: () -> Record
+        return read_json(self.path)
+
+    def end(self):
+        # type: () -> None
+        open(self._stop_file, "wb").close()
+
+    def is_ended(self):
+        # type: () -> bool
+        return os.path.exists(self._stop_file)
+
+    def remove(self):
+        # type: () -> None
+        for path in (self.path, self.path + ".new", self._stop_file):
+            if os.path.exists(path):
+                os.remove(path)
+
+
+def watch(record, probe, limit, files, is_over, now, sleep, interval):
+    # type: (Record, Probe, float, WatchFiles, Callable[[], bool], Callable[[], float], Callable[[float], Any], float) -> None
+    """Probe once per interval until is_over(). limit: timeout of one request in seconds."""
+    while not is_over():
+        begun = now()
+        response = probe.ask(limit)
+        if _record_response(record, probe.passes(response), response, begun, now()):
+            files.save(record)
+        sleep(max(0.0, interval - (now() - begun)))
+    files.save(dict(record, finished=True))
+
+
+def _record_response(record, passes, response, begun, ended):
+    # type: (Record, bool, ProbeResult, float, float) -> bool
+    """Count one response, and return whether it began or ended an outage."""
+    outages = record["outages"]
+    is_down = bool(outages) and outages[-1]["seconds"] is None
+    record["requests"] += 1
+    record["failures"] += 0 if passes else 1
+    record["slowest"] = max(record["slowest"], round(ended - begun, 3) if passes else 0.0)
+    if passes and is_down:
+        outages[-1]["seconds"] = round(ended - outages[-1]["started"], 3)
+    elif not passes and not is_down:
+        outages.append({"started": round(begun, 3), "seconds": None, "error": describe(response)})
+    return passes == is_down
+
+
+def stopped(files, timeout, sleep):
+    # type: (WatchFiles, float, Callable[[float], Any]) -> Record
+    """Stop the watch and return its record. finished is false if its process was killed."""
+    record = files.read()
+    if not record:
+        raise FleetError(
+            "There is no watch at {0}".format(files.path), "a watch started with state=started", "check path"
+        )
+    files.end()
+    wait_until(lambda: files.read().get("finished"), timeout, sleep)
+    record = files.read() or record
+    files.remove()
+    return dict(record, away=round(sum(outage["seconds"] or 0.0 for outage in record["outages"]), 3))
+
+
+def is_alive(pid):
+    # type: (int) -> bool
+    """Return whether a process exists, under any user."""
+    try:
+        os.kill(pid, 0)
+    except OSError as error:
+        return error.errno == errno.EPERM
+    return True
+
+
+def start(parameters, files):
     # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
     probe = Probe(parameters["url"], ca_path=parameters["ca_path"])
     end = time.time() + parameters["limit"]
     driver = parameters["driver"]
-    record = notes.begin(parameters["url"])
+    record = files.begin(parameters["url"])
 
     def is_over():
         # type: () -> bool
-        return notes.is_ended() or time.time() >= end or (driver is not None and not is_alive(driver))
+        return files.is_ended() or time.time() >= end or (driver is not None and not is_alive(driver))
 
     def work():
         # type: () -> None
-        watch(record, probe, parameters["timeout"], notes, is_over, time.time, time.sleep, parameters["interval"])
+        watch(record, probe, parameters["timeout"], files, is_over, time.time, time.sleep, parameters["interval"])
 
     detach(work, os.devnull)
     return {"changed": True}
 
 
-def stop(parameters, notes):
+def stop(parameters, files):
     # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
-    return dict(stopped(notes, parameters["timeout"] + END_SLACK, time.time, time.sleep), changed=True)
+    return dict(stopped(files, parameters["timeout"] + END_SLACK, time.sleep), changed=True)
 
 
 def main():

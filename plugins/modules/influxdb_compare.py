@@ -119,9 +119,9 @@ reason:
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import Call
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.compare import OPTIONS, Comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
 
 
 def main():

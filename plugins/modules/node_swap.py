@@ -542,13 +542,14 @@ import uuid
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call, detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -12,7 +12,7 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import mirror, placement, restore, snapshot
 from dbfleet_lab import production
 from dbfleet_lab.shell import wait_until

@@ -12,7 +12,8 @@ import glob
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import leftovers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import REBUILT
@@ -44,7 +45,7 @@ def find(state_dir, run, root=""):
         paths += matches(os.path.dirname(directory), os.path.basename(directory) + ".dbfleet-*")
     found = [("file", path_text(path)) for path in paths]
     for name, pattern in LOCKS:
-        found += [("process", _process(name, lock)) for lock in matches(state_dir, pattern) if run_state.locked(lock)]
+        found += [("process", _process(name, lock)) for lock in matches(state_dir, pattern) if not Lock(lock).is_free()]
     found += [("package", name + " (rebuilt on this node)") for name in _rebuilt_packages(run)]
     return [{"kind": kind, "name": name} for kind, name in found]
 

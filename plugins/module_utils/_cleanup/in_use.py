@@ -9,11 +9,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.leftovers import walk
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)
@@ -25,8 +24,8 @@ def used_paths(directories, proc="/proc"):
     # type: (List[str], str) -> Dict[str, str]
     """Return how each path is used: by a process, as a mount point, or as live data of the service."""
     used = {}  # type: Dict[str, str]
-    for pid in filter(str.isdigit, list_dir(proc)):
-        used.update(dict.fromkeys(_of_process(os.path.join(proc, pid)), "is in use by process " + pid))
+    for pid in procfs.pids(proc):
+        used.update(dict.fromkeys(_of_process(pid, proc), "is in use by process {0}".format(pid)))
     used.update(dict.fromkeys(procfs.mounts(os.path.join(proc, "mounts")), "is a mount point"))
     for directory in map(os.path.realpath, directories):
         targets = [os.path.realpath(path) for path in walk(directory) if os.path.islink(path)]
@@ -41,26 +40,12 @@ def reason(root, used):
     return "{0} {1}".format(path_text(min(below)), used[min(below)]) if below else ""
 
 
-def _of_process(process):
-    # type: (str) -> List[str]
+def _of_process(pid, proc):
+    # type: (int, str) -> List[str]
     """Return the files that a process runs, has open or mapped, or names on its command line."""
-
-    def read():
-        # type: () -> str
-        links = ["exe", "cwd"] + ["fd/" + name for name in os.listdir(process + "/fd")]
-        mapped = re.findall(r" (/.*)", procfs.read(process + "/maps"))
-        return "\0".join(mapped + [_target(os.path.join(process, link)) for link in links])
-
-    arguments = [argument.rpartition("=")[2] for argument in procfs.read_text(process + "/cmdline").split("\0")]
+    found = [argument.rpartition("=")[2] for argument in procfs.command_line(pid, proc)]
+    found += [procfs.try_inspect(pid, link, os.readlink, proc) or "" for link in ("exe", "cwd")]
     try:
-        return arguments + procfs.as_owner(process, read).split("\0")
-    except EnvironmentError:  # it has exited, or is not ours to inspect
-        return arguments
-
-
-def _target(link):
-    # type: (str) -> str
-    try:
-        return os.readlink(link)
-    except OSError:  # closed since the listing
-        return ""
+        return found + procfs.open_files(pid, proc)
+    except EnvironmentError:  # it has exited, or access is denied
+        return found

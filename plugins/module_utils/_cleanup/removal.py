@@ -9,7 +9,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
-import fcntl
 import os
 import stat
 from collections import Counter
@@ -19,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import try_flock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
@@ -61,9 +61,7 @@ def _exclusive(state_dir):
     """Hold the flock that a run needs to take the node's lock. Unlike that lock, it ends with this process."""
     descriptor = os.open(state_dir, os.O_RDONLY)
     try:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except EnvironmentError:
+        if not try_flock(descriptor):
             raise FleetError("Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked")
         yield
     finally:
@@ -73,7 +71,7 @@ def _exclusive(state_dir):
 def _clean(state_dir, params, check_mode):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
     trial = Workspace(state_dir)
-    if not check_mode and trial.is_in_use() and not blockers.find(state_dir, params["accept"]):
+    if not check_mode and not trial.lock.is_free() and not blockers.find(state_dir, params["accept"]):
         trial.cancel()  # a killed run left it, because no run holds the node
     directories = _service_directories(state_dir, params["data_dirs"])
     items = leftovers.find(state_dir, directories)

@@ -16,7 +16,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_samples import ViewSampler
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, replacing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 
 try:
@@ -103,17 +103,9 @@ class Baseline(object):
 
     def _save_samples(self, samples):
         # type: (Iterable[Dict[str, Any]]) -> None
-        temporary = self._views_file + ".new"
-        try:
-            with open(temporary, "wb") as target:
-                os.fchmod(target.fileno(), 0o600)
-                for sample in samples:
-                    target.write(to_bytes(json.dumps(sample)) + b"\n")
-                target.flush()
-                os.fsync(target.fileno())
-            os.rename(temporary, self._views_file)
-        finally:
-            remove_entry(temporary)
+        with replacing(self._views_file, ".new") as target:
+            for sample in samples:
+                target.write(to_bytes(json.dumps(sample)) + b"\n")
 
 
 def shard_differences(before, now):

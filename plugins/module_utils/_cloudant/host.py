@@ -12,7 +12,6 @@ import errno
 import io
 import os
 import pwd
-import re
 import signal
 import stat
 import time
@@ -30,13 +29,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
     sync_path,
     write_file,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import (
-    Process,
-    Processes,
-    finish,
-    launch,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log, finish, launch, wait_until
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 
 try:
@@ -86,14 +80,7 @@ class Host(object):
             uid = pwd.getpwnam(user).pw_uid
         except KeyError:
             return []
-        pids = [int(name) for name in os.listdir(self._proc) if name.isdigit()]
-        return sorted(pid for pid in pids if str(uid) in self._owners(pid))
-
-    def _owners(self, pid):
-        # type: (int) -> List[str]
-        status = procfs.read_text("{0}/{1}/status".format(self._proc, pid))
-        owners = re.search(r"^Uid:\s+(\d+)\s+(\d+)", status, re.MULTILINE)
-        return list(owners.groups()) if owners and not re.search(r"^State:\s+[ZX]", status, re.MULTILINE) else []
+        return procfs.of_user(uid, self._proc)
 
     # Changing
 
@@ -104,7 +91,7 @@ class Host(object):
         position = self.log.position()
         with execution.self_extracting(argv) as command:
             process = launch(["setsid"] + command, self.log.path)
-            started = Processes().process(process.pid)
+            started = procfs.process(process.pid)
             write_json(self._running, {"pid": process.pid, "ticks": started.ticks if started else 0, "command": argv})
             code = finish(process, self._timeout)
             if code is None:
@@ -116,12 +103,9 @@ class Host(object):
         # type: () -> None
         """Wait for a command that an interrupted call left running."""
         found = read_json(self._running)
-        process = Process(found.get("pid", 0), found.get("ticks"), 0.0, False)
-        for _attempt in range(int(self._timeout / PAUSE)):
-            if not Processes().alive(process):
-                return
-            self.sleep(PAUSE)
-        raise _still_running(" ".join(found["command"]), self._timeout)
+        process = procfs.Process(found.get("pid", 0), found.get("ticks"), 0.0, False)
+        if not wait_until(lambda: not procfs.alive(process), self._timeout, self.sleep, PAUSE):
+            raise _still_running(" ".join(found["command"]), self._timeout)
 
     def keep(self, paths, dest):
         # type: (List[str], str) -> None
@@ -167,10 +151,8 @@ class Host(object):
         for number in (signal.SIGTERM, signal.SIGKILL):
             for pid in self.processes(user):
                 self.signal(pid, number)
-            for _attempt in range(int(10 / PAUSE)):
-                if not self.processes(user):
-                    return []
-                self.sleep(PAUSE)
+            if wait_until(lambda: not self.processes(user), 10, self.sleep, PAUSE):
+                return []
         return self.processes(user)
 
     def _make_directory(self, path):

@@ -19,14 +19,15 @@ import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import PAUSE, check_program, read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import check_program, read
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -76,7 +77,13 @@ class Installation(object):
             return self._explained(self._planned)
         private_dir(self._options["state_dir"])
         lock = Lock(os.path.join(self._options["state_dir"], "installer.lock"))
-        self._take(lock)
+        if not lock.take({"pid": os.getpid(), "id": self._options["id"]}, self._options["timeout"], self._host.sleep):
+            raise FleetError(
+                "Another installation runs on this node: {0}".format(lock.holder()),
+                "that it ends within {0} s".format(self._options["timeout"]),
+                "wait for it",
+                reason="busy",
+            )
         try:
             return self._explained(self._run)
         finally:
@@ -336,19 +343,6 @@ class Installation(object):
         facts["reason"] = "copies" if isinstance(error, FleetError) else "system"
         facts.update(getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._directory)
         return FleetError(config.masked(str(error), self._hidden) + going_on, **facts)
-
-    def _take(self, lock):
-        # type: (Lock) -> None
-        for _attempt in range(int(self._options["timeout"] / PAUSE)):
-            if lock.take({"pid": os.getpid(), "id": self._options["id"]}):
-                return
-            self._host.sleep(PAUSE)
-        raise FleetError(
-            "Another installation runs on this node: {0}".format(lock.holder()),
-            "that it ends within {0} s".format(self._options["timeout"]),
-            "wait for it",
-            reason="busy",
-        )
 
 
 def _are_current(directory, paths):

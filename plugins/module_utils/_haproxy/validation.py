@@ -12,7 +12,7 @@ import collections
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, restart, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, procfs, restart, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 
@@ -37,11 +37,10 @@ def service_start(service, program, pid, run=run_command):
     unit = {key: values[0] for key, values in shown.items()}
     command = restart.start_command(unit)
     direct = bool(command) and os.path.basename(command[0]).startswith(os.path.basename(program))
-    process = "/proc/{0}".format(pid)
-    running = [] if direct or not pid else restart.proc_words(process, "cmdline")
+    running = [] if direct or not pid else procfs.command_line(pid)
     if running:
-        entries = [entry for entry in restart.proc_words(process, "environ") if not entry.startswith(RUNTIME_VARIABLES)]
-        environment = dict(entry.partition("=")[::2] for entry in entries)
+        found = procfs.try_inspect(pid, "environ", procfs.variables) or {}
+        environment = {name: value for name, value in found.items() if not name.startswith(RUNTIME_VARIABLES)}
         return Start(running[1:], environment, environment.get("PWD", "/"))
     if not direct:
         return Start([], script_environment(service), "/")

@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import io
 import json
 import os
 import shutil
@@ -16,6 +15,7 @@ import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, replace
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -42,11 +42,7 @@ def regular_files(path):
 def read(dest):
     # type: (str) -> Dict[str, Any]
     """Return a backup's manifest, or {} if the backup is incomplete."""
-    try:
-        with io.open(os.path.join(dest, MANIFEST), encoding="utf-8") as stream:
-            return json.load(stream)
-    except (IOError, OSError, ValueError):
-        return {}
+    return read_json(os.path.join(dest, MANIFEST))
 
 
 def verify(dest):
@@ -94,10 +90,7 @@ def keep(paths, dest):
     os.makedirs(partial, 0o700)
     files = [_copy(path, partial) for base in paths for path in regular_files(base)]
     manifest = {"files": files, "absent": [path for path in paths if not os.path.exists(path)]}  # type: Dict[str, Any]
-    with io.open(os.path.join(partial, MANIFEST), "w", encoding="utf-8") as stream:
-        stream.write(u"" + json.dumps(manifest, indent=1, sort_keys=True))
-        stream.flush()
-        os.fsync(stream.fileno())
+    replace(os.path.join(partial, MANIFEST), json.dumps(manifest, indent=1, sort_keys=True).encode("ascii"), durable=True)
     verify(partial)
     remove_file(os.path.join(os.path.dirname(partial), CLEANED))
     os.rename(partial, dest)

@@ -8,7 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import errno
+import fcntl
 import hashlib
 import os
 import shutil
@@ -18,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 
 try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -90,6 +92,35 @@ def _chown_tree(directory, old_owner, new_owner, seen):
                 raise
 
 
+def close_on_exec(descriptor):
+    # type: (int) -> None
+    """Keep child processes from inheriting a descriptor: a daemon would hold an inherited lock forever."""
+    fcntl.fcntl(descriptor, fcntl.F_SETFD, fcntl.fcntl(descriptor, fcntl.F_GETFD) | fcntl.FD_CLOEXEC)
+
+
+@contextlib.contextmanager
+def replacing(path, suffix=NEW, mode=0o600, durable=True):
+    # type: (str, str, int, bool) -> Iterator[Any]
+    """Yield a new file, path + suffix, that atomically replaces path unless the block fails. durable flushes it to disk first.
+
+    The umask applies to mode. In a directory that a service can write to, use write_file(), which also holds the directory.
+    """
+    partial = path + suffix
+    _discard(partial)
+    descriptor = os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
+    try:
+        with os.fdopen(descriptor, "wb") as target:
+            close_on_exec(descriptor)
+            yield target
+            if durable:
+                target.flush()
+                os.fsync(descriptor)
+        os.rename(partial, path)
+    except Exception:
+        _discard(partial)
+        raise
+
+
 def replace_file(source, dest, uid, gid, mode, mtime=None):
     # type: (str, str, int, int, int, Optional[float]) -> None
     """Atomically replace dest, or the target of that link, with a copy of source.
@@ -103,17 +134,14 @@ def replace_file(source, dest, uid, gid, mode, mtime=None):
 def write_file(stream, dest, owner, mtime=None):
     # type: (Any, str, Tuple[int, int, int], Optional[float]) -> None
     """The same with the content of a stream. owner: uid, gid and mode."""
-    with links.inside(links.resolve(dest)) as safe:
-        with links.create(safe + NEW) as target:
-            shutil.copyfileobj(stream, target)
-            target.flush()
-            os.fchown(target.fileno(), owner[0], owner[1])
-            os.fchmod(target.fileno(), owner[2])
-            os.fsync(target.fileno())
+    with links.inside(links.resolve(dest)) as safe, replacing(safe) as target:
+        shutil.copyfileobj(stream, target)
+        target.flush()
+        os.fchown(target.fileno(), owner[0], owner[1])
+        os.fchmod(target.fileno(), owner[2])
         if mtime is not None:
             with links.held(safe + NEW, follow=False) as written:
                 os.utime(written, (mtime, mtime))
-        os.rename(safe + NEW, safe)
 
 
 def discard_new(dest):

@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import fcntl
 import io
 import json
 import os
@@ -17,11 +16,12 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import try_flock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import NAME as JOURNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -192,21 +192,15 @@ def holder(lock):
     )
 
 
-def _guard(state_dir, clock=time.time, sleep=time.sleep):
-    # type: (str, Callable[[], float], Callable[[float], None]) -> int
+def _guard(state_dir):
+    # type: (str) -> int
     """Return a descriptor that gives exclusive access to the lock file until it is closed."""
     descriptor = os.open(state_dir, os.O_RDONLY)
-    end = clock() + GUARD_SECONDS
-    while True:
-        try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            return descriptor
-        except (IOError, OSError):
-            if clock() > end:
-                os.close(descriptor)
-                raise FleetError(
-                    "{0} is busy for more than {1} s".format(state_dir, GUARD_SECONDS),
-                    "no concurrent access to the lock",
-                    "look for a stuck process with: fuser {0}".format(state_dir),
-                )
-        sleep(0.05)
+    if not wait_until(lambda: try_flock(descriptor), GUARD_SECONDS):
+        os.close(descriptor)
+        raise FleetError(
+            "{0} is busy for more than {1} s".format(state_dir, GUARD_SECONDS),
+            "no concurrent access to the lock",
+            "look for a stuck process with: fuser {0}".format(state_dir),
+        )
+    return descriptor

@@ -8,16 +8,20 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import errno
 import grp
 import os
 import pwd
 import re
+import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
+
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -27,6 +31,21 @@ SECRET_VARIABLE = re.compile(r"secret|password|token|key", re.IGNORECASE)
 URL_LOGIN = re.compile(r"(://[^/@:\s]*):[^/@\s]*@")
 INTERPRETER = re.compile(r"^(python|pypy|perl|ruby|bash|dash|sh)[\d.]*$")
 DELETED = " (deleted)"
+DENIED = (errno.EACCES, errno.EPERM)
+LISTEN = "0A"
+
+Stat = collections.namedtuple("Stat", ["is_alive", "parent", "ticks"])
+Process = collections.namedtuple("Process", ["pid", "ticks", "started", "replaced"])
+"""ticks: start time in clock ticks since boot, which makes the pid unique; started: the same as Unix time; replaced: the binary on disk
+has changed since the start, as after an installation.
+"""
+
+
+def read(path):
+    # type: (str) -> str
+    """Return a file's text as the native str. Use read_text() if the file may be missing."""
+    with open(path, "rb") as stream:
+        return to_native(stream.read())
 
 
 def read_text(path):
@@ -39,7 +58,7 @@ def read_text(path):
 
 
 def as_owner(directory, read):
-    # type: (str, Callable[[], str]) -> str
+    # type: (str, Callable[[], Any]) -> Any
     """Return read(), retrying as the owner of the process directory if root is denied.
 
     In a container without CAP_SYS_PTRACE, only a process's owner can inspect it.
@@ -47,7 +66,7 @@ def as_owner(directory, read):
     try:
         return read()
     except (IOError, OSError) as error:
-        if error.errno not in (errno.EACCES, errno.EPERM) or os.geteuid() != 0:
+        if error.errno not in DENIED or os.geteuid() != 0:
             raise
     group = os.getegid()
     uid, gid = _owner(directory)
@@ -58,6 +77,128 @@ def as_owner(directory, read):
     finally:
         os.seteuid(0)
         os.setegid(group)
+
+
+def inspect(pid, name, reader, proc="/proc"):
+    # type: (Any, str, Callable[[str], Any], str) -> Any
+    """Return reader("/proc/PID/NAME"). Raise EnvironmentError if the process has exited or access is denied."""
+    directory = "{0}/{1}".format(proc, pid)
+    return as_owner(directory, lambda: reader(os.path.join(directory, name)))
+
+
+def try_inspect(pid, name, reader, proc="/proc"):
+    # type: (Any, str, Callable[[str], Any], str) -> Any
+    """Like inspect(), but return None instead of raising."""
+    try:
+        return inspect(pid, name, reader, proc)
+    except EnvironmentError:
+        return None
+
+
+def variables(path):
+    # type: (str) -> Dict[str, str]
+    """Read /proc/PID/environ, without masking."""
+    return dict(entry.partition("=")[::2] for entry in read(path).split("\0") if "=" in entry)
+
+
+def descriptors(directory, reader=os.readlink):
+    # type: (str, Callable[[str], Any]) -> Dict[str, Any]
+    """Read /proc/PID/fd: the target of each descriptor, by its number."""
+    found = {}
+    for name in os.listdir(directory):
+        try:
+            found[name] = reader(os.path.join(directory, name))
+        except EnvironmentError as error:
+            if error.errno in DENIED:  # otherwise it was closed since the listing
+                raise
+    return found
+
+
+def numbers(text):
+    # type: (str) -> Dict[str, int]
+    """Parse the lines with a name and one number, as in /proc/meminfo. Sizes are in bytes."""
+    rows = re.findall(r"^(\S+?):?\s+(\d+)( kB)?$", text, re.MULTILINE)
+    return {name: int(number) * (1024 if unit else 1) for name, number, unit in rows}
+
+
+def sockets(table, state=LISTEN):
+    # type: (str, str) -> Dict[str, Tuple[str, int]]
+    """Parse a table of /proc/net: the hexadecimal address and the port of each socket in a state, by its name in /proc/PID/fd."""
+    rows = [(row[9], row[1].split(":")) for row in (line.split() for line in table.splitlines()[1:]) if row[3] == state]
+    return {"socket:[{0}]".format(inode): (address, int(port, 16)) for inode, (address, port) in rows}
+
+
+def pids(proc="/proc"):
+    # type: (str) -> List[int]
+    return sorted(int(name) for name in os.listdir(proc) if name.isdigit())
+
+
+def command_line(pid, proc="/proc"):
+    # type: (int, str) -> List[str]
+    """Return the non-empty arguments, without masking; none for a kernel thread or a process that has exited."""
+    return [word for word in read_text("{0}/{1}/cmdline".format(proc, pid)).split("\0") if word]
+
+
+def open_files(pid, proc="/proc"):
+    # type: (int, str) -> List[str]
+    """Return the paths that a process has open or mapped, including deleted files. Raises like inspect()."""
+    mapped = [os_path(path) for path in re.findall(r" (/.*)", inspect(pid, "maps", read, proc))]
+    return [original_path(path) for path in set(mapped).union(inspect(pid, "fd", descriptors, proc).values())]
+
+
+def original_path(target):
+    # type: (str) -> str
+    """Remove the kernel's mark from the path of a deleted file."""
+    return target[: -len(DELETED)] if target.endswith(DELETED) else target
+
+
+def stat(pid, proc="/proc"):
+    # type: (int, str) -> Optional[Stat]
+    """Parse /proc/PID/stat, in which the name may contain spaces and parentheses. A zombie is not alive."""
+    fields = read_text("{0}/{1}/stat".format(proc, pid)).rpartition(")")[2].split()
+    return Stat(fields[0] not in "ZX", int(fields[1]), int(fields[19])) if len(fields) > 19 else None
+
+
+def process(pid):
+    # type: (int) -> Optional[Process]
+    """Identify a process. Its start time is derived from the uptime, because the boot time is rounded to seconds."""
+    found = stat(pid)
+    if found is None:
+        return None
+    started = time.time() - float(read("/proc/uptime").split()[0]) + found.ticks / os.sysconf("SC_CLK_TCK")
+    try:
+        replaced = os.readlink("/proc/{0}/exe".format(pid)).endswith(DELETED)
+    except OSError:
+        replaced = False
+    return Process(pid, found.ticks, started, replaced)
+
+
+def alive(known):
+    # type: (Process) -> bool
+    """Return whether the process still exists and its pid was not reused."""
+    found = stat(known.pid)
+    return found is not None and found.is_alive and found.ticks == known.ticks
+
+
+def serving(port):
+    # type: (int) -> Optional[Process]
+    """Return the process that listens on a TCP port, or None."""
+    tables = [sockets(read_text("/proc/net/" + name)) for name in ("tcp", "tcp6")]
+    listening = {name for table in tables for name in table if table[name][1] == port}
+    for pid in pids() if listening else ():
+        try:
+            if listening.intersection(descriptors("/proc/{0}/fd".format(pid)).values()):
+                return process(pid)
+        except OSError:  # it has exited, or access is denied
+            continue
+    return None
+
+
+def of_user(uid, proc="/proc"):
+    # type: (int, str) -> List[int]
+    """List a user's processes by real or effective id, without zombies."""
+    texts = [(pid, read_text("{0}/{1}/status".format(proc, pid))) for pid in pids(proc)]
+    return [pid for pid, text in texts if uid in _ids(text, "Uid") and not re.search(r"(?m)^State:\s+[ZX]", text)]
 
 
 def mask_args(args):
@@ -84,12 +225,6 @@ def mask_logins(text):
     return URL_LOGIN.sub(r"\1:" + MASK + "@", text)
 
 
-def mask_environment(environ):
-    # type: (Dict[str, str]) -> Dict[str, str]
-    """Mask the variables whose names suggest a secret."""
-    return {name: MASK if SECRET_VARIABLE.search(name) else value for name, value in environ.items()}
-
-
 def user_name(uid):
     # type: (int) -> str
     """Return a user's name, or the uid if it has none."""
@@ -111,23 +246,18 @@ def group_name(gid):
 def environment(pid, prefix, proc="/proc"):
     # type: (int, str, str) -> Optional[Dict[str, str]]
     """Return the variables of a running process that begin with prefix, secrets masked; None if they cannot be read."""
-    directory = "{0}/{1}".format(proc, pid)
-    try:
-        text = as_owner(directory, lambda: read(directory + "/environ"))
-    except (IOError, OSError):
-        return None
-    pairs = [entry.partition("=") for entry in text.split("\0")]
-    return mask_environment({name: value for name, equals, value in pairs if equals and name.startswith(prefix)})
+    found = try_inspect(pid, "environ", variables, proc)
+    return found and {name: MASK if SECRET_VARIABLE.search(name) else found[name] for name in found if name.startswith(prefix)}
 
 
-def find(program, proc="/proc"):
+def find(name, proc="/proc"):
     # type: (str, str) -> List[Dict[str, Any]]
-    """Return the processes whose executable, or interpreted script, has the base name program, oldest first.
+    """Return the processes whose binary, or interpreted script, has this base name, oldest first.
 
     Processes in containers are skipped.
     """
-    found = [_process(int(name), program, proc) for name in os.listdir(proc) if name.isdigit()]
-    own = [process for process in found if process and not _is_contained(process["pid"], proc)]
+    found = [_describe(pid, name, proc) for pid in pids(proc)]
+    own = [one for one in found if one and not _is_contained(one["pid"], proc)]
     return sorted(own, key=lambda one: (one["started"] or 0, one["pid"]))  # None if it has just exited
 
 
@@ -155,26 +285,20 @@ def service_unit(pid, proc="/proc"):
 def _is_contained(pid, proc):
     # type: (int, str) -> bool
     """Return whether a process has its own PID namespace, as in a container. False if the kernel does not report it."""
-    directory = "{0}/{1}".format(proc, pid)
     try:
-        return as_owner(directory, lambda: os.readlink(directory + "/ns/pid")) != os.readlink(proc + "/self/ns/pid")
+        return inspect(pid, "ns/pid", os.readlink, proc) != os.readlink(proc + "/self/ns/pid")
     except OSError:
         return False
 
 
-def _process(pid, program, proc):
+def _describe(pid, name, proc):
     # type: (int, str, str) -> Optional[Dict[str, Any]]
-    directory = "{0}/{1}".format(proc, pid)
-    args = [arg for arg in read_text(directory + "/cmdline").split("\0") if arg]
-    if not args:  # a kernel thread, or it ended
-        return None
-    exe = _executable(directory, args[0])
-    if exe is None:
-        return None
-    path = _program_path(exe, args, program)
+    args = command_line(pid, proc)
+    exe = _executable(pid, args[0], proc) if args else ""
+    path = _path_named(name, original_path(exe), args) if exe else None
     if path is None:
         return None
-    uid, gid = _owner(directory)
+    uid, gid = _owner("{0}/{1}".format(proc, pid))
     return {
         "pid": pid,
         "exe": path,
@@ -182,53 +306,48 @@ def _process(pid, program, proc):
         "args": mask_args(args),
         "user": user_name(uid),
         "group": group_name(gid),
-        "started": _started(directory, proc),
+        "started": _started(pid, proc),
     }
 
 
-def _executable(directory, called):
-    # type: (str, str) -> Optional[str]
-    """Return a process's binary, None if it has exited, or argv[0] if access is denied."""
+def _executable(pid, called, proc):
+    # type: (int, str, str) -> str
+    """Return a process's binary, "" if it has exited, or argv[0] if access is denied."""
     try:
-        return as_owner(directory, lambda: os.readlink(directory + "/exe"))
+        return inspect(pid, "exe", os.readlink, proc)
     except OSError as error:
-        return called if error.errno in (errno.EACCES, errno.EPERM) else None
+        return called if error.errno in DENIED else ""
 
 
-def read(path):
-    # type: (str) -> str
-    """Return a file's text as the native str. Use read_text() if the file may be missing."""
-    with open(path, "rb") as stream:
-        return to_native(stream.read())
-
-
-def _program_path(exe, args, program):
-    # type: (str, List[str], str) -> Optional[str]
-    """Return the path of a process's binary or script if its base name is program.
+def _path_named(name, path, args):
+    # type: (str, str, List[str]) -> Optional[str]
+    """Return the path of a process's binary or script if it has this base name.
 
     A script's executable is its interpreter. Scripts below /etc are init scripts and do not count.
     """
-    path = exe[: -len(DELETED)] if exe.endswith(DELETED) else exe
-    is_link = os.path.basename(args[0]) == program and os.path.realpath(args[0]) == path  # such as influxd -> influxd-1.8.10
-    if os.path.basename(path) == program or is_link:
+    is_link = os.path.basename(args[0]) == name and os.path.realpath(args[0]) == path  # such as influxd -> influxd-1.8.10
+    if os.path.basename(path) == name or is_link:
         return path
     script = args[1] if len(args) > 1 and INTERPRETER.match(os.path.basename(path)) else ""
-    return script if os.path.basename(script) == program and not script.startswith("/etc/") else None
+    return script if os.path.basename(script) == name and not script.startswith("/etc/") else None
+
+
+def _ids(status, key):
+    # type: (str, str) -> Tuple[int, int]
+    """Return the real and the effective Uid or Gid in the text of /proc/PID/status; -1 if the process has exited."""
+    match = re.search(r"(?m)^" + key + r":\s+(\d+)\s+(\d+)", status)
+    return (int(match.group(1)), int(match.group(2))) if match else (-1, -1)
 
 
 def _owner(directory):
-    # type: (str) -> Any
+    # type: (str) -> Tuple[int, int]
     """Return the effective uid and gid of a process."""
     status = read_text(directory + "/status")
-    ids = [re.search(r"^" + key + r":\s+\d+\s+(\d+)", status, re.MULTILINE) for key in ("Uid", "Gid")]
-    return tuple(int(match.group(1)) if match else -1 for match in ids)
+    return _ids(status, "Uid")[1], _ids(status, "Gid")[1]
 
 
-def _started(directory, proc):
-    # type: (str, str) -> Optional[float]
-    """Return when a process started, in seconds since 1970: the 22nd field of its stat, in ticks since the boot."""
-    boot = re.search(r"^btime (\d+)", read_text(proc + "/stat"), re.MULTILINE)
-    fields = read_text(directory + "/stat").rpartition(")")[2].split()
-    if not boot or len(fields) < 20:
-        return None
-    return round(int(boot.group(1)) + int(fields[19]) / os.sysconf("SC_CLK_TCK"), 2)
+def _started(pid, proc):
+    # type: (int, str) -> Optional[float]
+    """Return when a process started, as a Unix time that is the same in every call."""
+    boot, found = numbers(read_text(proc + "/stat")).get("btime"), stat(pid, proc)
+    return round(boot + found.ticks / os.sysconf("SC_CLK_TCK"), 2) if boot and found else None

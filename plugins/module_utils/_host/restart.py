@@ -63,13 +63,13 @@ def differences(shown, files, process, proc="/proc", root=""):
     """Return how the next start would differ from the running process. files: the environment files."""
     if is_stale(shown, root):
         return ["its unit or a drop-in was changed since the last systemctl daemon-reload"]
-    directory = "{0}/{1}".format(proc, process["pid"])
+    args = procfs.command_line(process["pid"], proc)
     then = environment(shown.get("Environment", ""), files)
     found = list(_user(shown, process))
-    found += _arguments(shown, then, proc_words(directory, "cmdline"), process["exe"])
-    found += _variables(then, dict(entry.partition("=")[::2] for entry in proc_words(directory, "environ")))
-    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text(directory + "/limits"))
-    return found + ["{0} was changed since".format(path) for path in _newer(proc_words(directory, "cmdline"), process["started"])]
+    found += _arguments(shown, then, args, process["exe"])
+    found += _variables(then, procfs.try_inspect(process["pid"], "environ", procfs.variables, proc) or {})
+    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
+    return found + ["{0} was changed since".format(path) for path in _newer(args, process["started"])]
 
 
 def environment(stated, files):
@@ -95,16 +95,6 @@ def _split(text):
         return shlex.split(text)
     except ValueError:  # an unbalanced quote
         return text.split()
-
-
-def proc_words(directory, name):
-    # type: (str, str) -> List[str]
-    """Split a NUL-separated file in /proc; empty if it is unreadable."""
-    try:
-        text = procfs.as_owner(directory, lambda: procfs.read("{0}/{1}".format(directory, name)))
-    except (IOError, OSError):
-        return []
-    return [word for word in text.split("\0") if word]
 
 
 def start_command(shown):

@@ -8,13 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import fcntl
-import io
-import json
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 
@@ -47,12 +45,9 @@ def swap(state_dir):
     path = os.path.join(state_dir, "swap.json")
     if not os.path.exists(path):
         return None
-    try:
-        found = json.loads(procfs.read_text(path))
-    except ValueError:
-        found = {}
+    found = read_json(path)
     keys = ("id", "state", "step", "finished", "outcome")
-    return dict(((key, found.get(key)) for key in keys), running=locked(os.path.join(state_dir, "swap.lock")))
+    return dict(((key, found.get(key)) for key in keys), running=not Lock(os.path.join(state_dir, "swap.lock")).is_free())
 
 
 def service_is_unverified(state_dir):
@@ -68,10 +63,7 @@ def service_is_unverified(state_dir):
 def installation(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
     """Return id and completion of the last installer run that uninstalled the old version, or None."""
-    try:
-        found = json.loads(procfs.read_text(os.path.join(state_dir, "installer.json")))
-    except (IOError, OSError, ValueError):
-        return None
+    found = read_json(os.path.join(state_dir, "installer.json"))
     steps = found.get("steps", {})
     return {"id": found.get("id"), "finished": steps.get("configure") == "ended"} if "uninstall" in steps else None
 
@@ -83,27 +75,10 @@ def join(state_dir):
     return {key: found.get(key) for key in ("id", "phase", "finished")} if found else None
 
 
-def locked(path):
-    # type: (str) -> bool
-    """Return whether a process holds the lock of a file."""
-    if not os.path.exists(path):
-        return False
-    with io.open(path, "rb") as stream:
-        try:
-            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
-        except (IOError, OSError):
-            return True
-    return False
-
-
 def wait_for_swap(state_dir, seconds, sleep):
     # type: (str, int, Callable[[float], Any]) -> None
     """Wait up to this many seconds for a running swap to finish."""
-    pause = 0.5
-    for _attempt in range(int(seconds / pause)):
-        if not locked(os.path.join(state_dir, "swap.lock")):
-            return
-        sleep(pause)
+    wait_until(Lock(os.path.join(state_dir, "swap.lock")).is_free, seconds, sleep, 0.5)
 
 
 def backups(directory):

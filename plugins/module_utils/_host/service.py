@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text, units, user_name
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import pids, read_text, units, user_name
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -96,7 +96,7 @@ class Systemd(object):
         # type: (float) -> List[int]
         """Return the processes in the unit's control group."""
         unit = self._run(["systemctl", "show", "-p", "Id", self.name]).out.strip().partition("=")[2]
-        return [pid for pid in activity.all_pids() if unit in units(pid)]
+        return [pid for pid in pids() if unit in units(pid)]
 
     def daemon_exited(self, since):
         # type: (float) -> bool

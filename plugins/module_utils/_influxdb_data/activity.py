@@ -14,10 +14,10 @@ __metaclass__ = type
 import bisect
 import itertools
 import os
-from time import sleep
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter
@@ -27,8 +27,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PAUSE = 0.05
-PATIENCE = 60
+CAPTURE_TIMEOUT = 60
 """Seconds to wait for a capture that is in progress."""
 
 
@@ -39,6 +38,7 @@ class Period(object):
         # type: (Any) -> None
         self.snapshot = snapshot
         self.dirs = {part: os.path.join(snapshot.activity, part) for part in ("data", "wal")}
+        self._lock = Lock(os.path.join(snapshot.activity, "lock"))
         self._opened = self._read_opening()
         self.start = self._opened.get("time", snapshot.manifest["taken"])
 
@@ -46,16 +46,8 @@ class Period(object):
         # type: () -> Dict[str, Any]
         """Return when clients could first connect. Without that, changes during the start would count as theirs."""
         path = os.path.join(self.snapshot.activity, "opened.json")
-        for _attempt in range(int(PATIENCE / PAUSE)):
-            if os.path.exists(path) or not self._is_watched():
-                break
-            sleep(PAUSE)
+        wait_until(lambda: os.path.exists(path) or self._lock.is_free(), CAPTURE_TIMEOUT)
         return read_json(path)
-
-    def _is_watched(self):
-        # type: () -> bool
-        lock = Lock(os.path.join(self.snapshot.activity, "lock"))
-        return os.path.exists(lock.path) and not lock.is_free()
 
     def kept(self, shard):
         # type: (str) -> Optional[List[str]]
@@ -65,7 +57,8 @@ class Period(object):
     def is_recorded(self):
         # type: () -> bool
         """Return whether everything that clients did is known: there were none, or there is a recording."""
-        return os.path.exists(os.path.join(self.snapshot.activity, "complete")) or ("shards" not in self._opened and self._is_watched())
+        is_complete = os.path.exists(os.path.join(self.snapshot.activity, "complete"))
+        return is_complete or ("shards" not in self._opened and not self._lock.is_free())
 
     def directory(self, shard):
         # type: (str) -> str

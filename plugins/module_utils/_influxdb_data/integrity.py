@@ -18,7 +18,6 @@ import stat
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import open_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged, parsing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
@@ -138,7 +137,7 @@ def _removed(dirs):
     found = []  # type: List[str]
     for process in procfs.find("influxd"):
         try:
-            paths = open_files(process["pid"])
+            paths = procfs.open_files(process["pid"])
         except EnvironmentError:  # the process ended, or it belongs to someone else
             continue
         found += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]

@@ -107,23 +107,10 @@ def _damaged_logs(data_dir, shards):
 
 def _write_positions(pid, suffix):
     # type: (int, str) -> List[Tuple[str, int]]
-    process = "/proc/{0}".format(pid)
-
-    def read():
-        # type: () -> str
-        lines = []
-        for name in os.listdir(process + "/fd"):
-            with unless_removed():
-                path = re.sub(re.escape(procfs.DELETED) + "$", "", os.readlink(os.path.join(process, "fd", name)))
-                if path.endswith(suffix):
-                    lines.append(procfs.read(os.path.join(process, "fdinfo", name)).split()[1] + " " + path)
-        return "\0".join(lines)
-
-    try:
-        pairs = [line.split(" ", 1) for line in procfs.as_owner(process, read).split("\0") if line]
-    except EnvironmentError:  # the process ended, or it belongs to someone else
-        return []
-    return [(path, int(position)) for position, path in pairs]
+    targets = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
+    paths = {name: procfs.original_path(target) for name, target in targets.items()}
+    details = [(path, procfs.try_inspect(pid, "fdinfo/" + name, procfs.read)) for name, path in paths.items() if path.endswith(suffix)]
+    return [(path, procfs.numbers(text)["pos"]) for path, text in details if text]
 
 
 def _valid_bytes(path):

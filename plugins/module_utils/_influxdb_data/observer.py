@@ -85,12 +85,11 @@ class InfluxdbObserver(Observer):
 
     def _environment(self):
         # type: () -> Dict[str, str]
-        directory = "/proc/{0}".format(self.processes[0]["pid"] if self.processes else "none")
         try:
-            text = procfs.as_owner(directory, lambda: procfs.read(directory + "/environ"))
+            found = procfs.inspect(self.processes[0]["pid"] if self.processes else "none", "environ", procfs.variables)
         except EnvironmentError as error:
             raise FleetError("The environment of influxd cannot be read: {0}".format(error))
-        return dict(entry.partition("=")[::2] for entry in text.split("\0") if entry.startswith(("INFLUXDB_", "HOME=", "USER=")))
+        return {name: value for name, value in found.items() if name.startswith("INFLUXDB_") or name in ("HOME", "USER")}
 
     def _next_environment(self):
         # type: () -> Dict[str, str]

@@ -26,15 +26,15 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir, replace, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, replace, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import (
     VERDICTS,
     Snapshot,
     is_same_file,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import ATTEMPTS, names, unless_removed
 
@@ -56,9 +56,7 @@ def watch(snapshot, address):
     def work():
         # type: () -> None
         _release_inherited_files()
-        lock = Lock(os.path.join(snapshot.activity, "lock"))
-        while not lock.take({"pid": os.getpid()}):  # a reader holds it for a moment
-            time.sleep(PORT_PAUSE)
+        Lock(os.path.join(snapshot.activity, "lock")).take({"pid": os.getpid()}, LIFETIME)
         _wait_and_capture(snapshot, address)
 
     detach(work, os.path.join(snapshot.activity, "log"))

@@ -92,13 +92,12 @@ def _write_placeholder(binary):
     # type: (Dict[str, Any]) -> None
     path, new = binary["path"], binary["path"] + files.NEW
     make_parent(path)
-    files.remove_file(new)
-    with os.fdopen(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o700), "wb") as stream:
+    with files.replacing(path, mode=0o700) as stream:
         stream.write(PLACEHOLDER)
-    if os.path.exists(path):
-        copy_attributes(path, new)
-    else:
-        os.chown(new, binary["uid"], binary["gid"])
-        os.chmod(new, binary["mode"])
-    os.rename(new, path)
+        stream.flush()
+        if os.path.exists(path):
+            copy_attributes(path, new)
+        else:
+            os.chown(new, binary["uid"], binary["gid"])
+            os.chmod(new, binary["mode"])
     files.sync_path(os.path.dirname(path))

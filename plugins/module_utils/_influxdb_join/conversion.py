@@ -19,7 +19,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store, make_dir
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import literal, quote
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
@@ -35,6 +35,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffile
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import SELINUX, Starting
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import SAFE_ID, node_from
 
 try:

@@ -12,6 +12,7 @@ import os
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
@@ -25,8 +26,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 IDENTITY = ("data_nodes", "databases", "retention_policy", "start", "end", "accept", "conflicts")
 """The options in which a call must match a running job to join it."""
-ATTEMPTS = 3
-PAUSE = 0.1
 
 
 def too_late(limit, progress):
@@ -58,7 +57,8 @@ class Call(object):
         if self._check_mode:
             return self._predict()
         make_dir(self._state.directory)
-        if self._take_lock():
+        self._end_abandoned_comparison()
+        if self._lock.take(self._identity):
             try:
                 if self._params["begin"]:
                     self._begin()
@@ -78,16 +78,6 @@ class Call(object):
         if not job.WRITES:
             job.run()
         return self._outcome(job.record)
-
-    def _take_lock(self):
-        # type: () -> bool
-        """A caller that checks the lock holds it for a moment."""
-        self._end_abandoned_comparison()
-        for _attempt in range(ATTEMPTS):
-            if self._lock.take(self._identity):
-                return True
-            time.sleep(PAUSE)
-        return False
 
     def _end_abandoned_comparison(self):
         # type: () -> None
@@ -112,10 +102,7 @@ class Call(object):
         """Wait until the job's process is gone or the time is over."""
         if not self._started:
             self._before = self._state.read(self._kind.RECORD).get("bytes_done", 0)
-        is_over = self._lock.is_free()
-        while not is_over and time.time() < self._began + self._params["limit"]:
-            time.sleep(PAUSE)
-            is_over = self._lock.is_free()
+        is_over = wait_until(self._lock.is_free, self._began + self._params["limit"] - time.time())
         record = dict(self._kind.empty_record(), **self._state.read(self._kind.RECORD))
         if not is_over:
             record.update(error=str(too_late(self._params["limit"], record)), reason="limit")

@@ -11,17 +11,12 @@ __metaclass__ = type
 import binascii
 import collections
 import os
-import time
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import (
-    Lock,
-    make_dir,
-    read_json,
-    write_json,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.digests import Digest
 
 try:
@@ -61,13 +56,15 @@ class State(object):
     def cancel(self, seconds):
         # type: (float) -> bool
         """Stop the running job soon. Return whether it has ended within that time."""
-        deadline = time.time() + seconds
-        while os.path.exists(self.lock.path) and not self.lock.is_free():
-            if time.time() >= deadline:
-                return False
-            self.write("cancel", {"requested": True})
-            time.sleep(0.1)
-        return True
+        return wait_until(self._request_stop, seconds)
+
+    def _request_stop(self):
+        # type: () -> bool
+        """Return whether the job has ended. The request is repeated, because a job that is just starting clears it."""
+        if self.lock.is_free():
+            return True
+        self.write("cancel", {"requested": True})
+        return False
 
     def is_cancelled(self):
         # type: () -> bool

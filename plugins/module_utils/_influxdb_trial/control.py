@@ -13,6 +13,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, replace
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
@@ -23,7 +24,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.su
     wait_for_exit,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
 try:
@@ -70,7 +70,7 @@ def trial(params, check_mode):
         return dict(_plan(params, workspace), changed=False)
     if params["replace"] and not params["resume"] and workspace.lock.holder().get("run_id") != params["run_id"]:
         workspace.cancel()
-    if not params["resume"] and not workspace.is_in_use():
+    if not params["resume"] and workspace.lock.is_free():
         _start(params, workspace)
     if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
         raise FleetError(
@@ -92,7 +92,7 @@ def _plan(params, workspace):
     rehearsal.service_user(params["user"])
     production = resources.process_memory(params["process"])
     available, reserve = resources.node_memory()
-    if params["replace"] and workspace.is_in_use():
+    if params["replace"] and not workspace.lock.is_free():
         available += resources.process_memory(read_json(workspace.status).get("pid"))
     limit = resources.memory_limit(
         params["memory_limit"] * resources.MIB, 0 if params["force"] else production, available, reserve
@@ -119,7 +119,7 @@ def _start(params, workspace):
 def _follow(params, workspace):
     # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
     deadline, status = time.time() + (params["interval"] or float("inf")), {}  # type: float, Dict[str, Any]
-    while workspace.is_in_use():
+    while not workspace.lock.is_free():
         with unless_removed():
             os.utime(workspace.lease, None)
         result, status = read_json(workspace.result), read_json(workspace.status)

@@ -9,11 +9,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import numbers, read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
 
 try:
@@ -36,21 +35,15 @@ def size(number):
     return "{0} MiB".format(max(0, number) // MIB)
 
 
-def _numbers(path):
-    # type: (str) -> Dict[str, int]
-    rows = re.findall(r"^(\S+?):?\s+(\d+)( kB)?$", read_text(path), re.MULTILINE)
-    return {name: int(number) * (1024 if unit else 1) for name, number, unit in rows}
-
-
 def node_memory(root=""):
     # type: (str) -> Tuple[int, int]
     """Return the available bytes and the reserve. In a container, /proc/meminfo describes the host."""
-    info = _numbers(root + "/proc/meminfo")
+    info = numbers(read_text(root + "/proc/meminfo"))
     total, available = info["MemTotal"], info.get("MemAvailable", info["MemFree"] + info.get("Inactive(file)", 0))
     for limit_file, usage_file, key in CONTAINER_LIMITS:
         limit = read_text(root + "/sys/fs/cgroup/" + limit_file).strip()
         if limit.isdigit():
-            used = _numbers(root + "/sys/fs/cgroup/" + usage_file).get(key, 0)
+            used = numbers(read_text(root + "/sys/fs/cgroup/" + usage_file)).get(key, 0)
             total, available = min(total, int(limit)), min(available, int(limit) - used)
     return available, max(MEMORY_RESERVE, total // 10)
 
@@ -61,7 +54,8 @@ def process_memory(pid):
     pages = read_text("/proc/{0}/statm".format(pid)).split() if pid else []
     if not pages:
         return 0
-    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + _numbers("/proc/{0}/status".format(pid)).get("VmSwap", 0)
+    swapped = numbers(read_text("/proc/{0}/status".format(pid))).get("VmSwap", 0)
+    return (int(pages[1]) - int(pages[2])) * os.sysconf("SC_PAGE_SIZE") + swapped
 
 
 def memory_limit(requested, production, available, reserve):

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import finish, monotonic
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal

@@ -12,11 +12,10 @@ import os
 import signal
 import subprocess
 import time
-import traceback
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import fork, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.worker import Worker
@@ -37,10 +36,9 @@ KILL_SWITCH = ["/bin/sh", "-c", "read line; kill -9 0"]
 def wait_for_exit(pid):
     # type: (Any) -> None
     """Wait until a killed server can no longer create files."""
-    processes, deadline = Processes(), time.time() + 60
-    process = processes.process(pid) if pid else None
-    while process and processes.alive(process) and time.time() < deadline:
-        time.sleep(PAUSE)
+    process = procfs.process(pid) if pid else None
+    if process:
+        wait_until(lambda: not procfs.alive(process), 60, pause=PAUSE)
 
 
 class Supervisor(object):
@@ -83,9 +81,7 @@ class Supervisor(object):
     def _supervise(self):
         # type: () -> str
         switch = subprocess.Popen(KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp)  # pylint: disable=ansible-bad-function
-        worker = os.fork()
-        if not worker:
-            self._work(switch)
+        worker = fork(lambda: self._work(switch))
         try:
             os.setpgid(worker, switch.pid)
             return self._watch(worker)
@@ -97,15 +93,10 @@ class Supervisor(object):
 
     def _work(self, switch):
         # type: (Any) -> None
-        try:
-            os.setpgid(0, switch.pid)
-            switch.stdin.close()
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)
-            Worker(self._params, self._workspace, self._limit).run()
-        except Exception:
-            traceback.print_exc()
-        finally:
-            os._exit(0)
+        os.setpgid(0, switch.pid)
+        switch.stdin.close()
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        Worker(self._params, self._workspace, self._limit).run()
 
     def _watch(self, worker):
         # type: (int) -> str
@@ -132,7 +123,7 @@ class Supervisor(object):
         found = read_json(self._workspace.status)
         problem = problem or found.get("problem", "")
         if not problem and "comparison" not in found:
-            last_line = "".join(read_text(self._workspace.log).splitlines()[1:][-1:])
+            last_line = "".join(procfs.read_text(self._workspace.log).splitlines()[1:][-1:])
             problem = "The trial ended unexpectedly: {0}.".format(last_line or "its worker was killed")
         return dict(
             self._plan,

@@ -17,13 +17,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, make_dir
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -42,12 +42,6 @@ class Workspace(object):
         self.log = os.path.join(self.path, "supervisor.log")
         self.package = os.path.join(self.path, "package")
         self.storage = os.path.join(self.path, "storage")
-
-    def is_in_use(self):
-        # type: () -> bool
-        with unless_removed():
-            return not self.lock.is_free()
-        return False
 
     def storage_for(self, data_dir):
         # type: (str) -> str
@@ -79,13 +73,8 @@ class Workspace(object):
         # type: () -> None
         """Stop any trial, and remove its files."""
         remove_entry(self.lease)
-        deadline = time.time() + STOP_SECONDS
-        while self.is_in_use():
-            if time.time() > deadline:
-                raise FleetError(
-                    "The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS)
-                )
-            time.sleep(0.05)
+        if not wait_until(self.lock.is_free, STOP_SECONDS):
+            raise FleetError("The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS))
         self.remove()
 
     def remove(self):

@@ -132,7 +132,7 @@ def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
     # type: (str, Wanted, Any, bool) -> Optional[Dict[str, Any]]
     """Return the record of the requested package if dest has it intact, else None. The newest revision comes first."""
     notes = [note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))]
-    records = [dict(record, path=note[: -len(".json")]) for note, record in zip(notes, map(_read_record, notes)) if record]
+    records = [dict(record, path=note[: -len(".json")]) for note, record in zip(notes, map(read_json, notes)) if record]
     found = [record for record in records if matches(record, wanted)]
     for record in sorted(found, key=lambda one: sort_key(one["version"], "rpm" if one["path"].endswith(".rpm") else "dpkg"), reverse=True):
         is_published = wanted.sha256 in (None, record["sha256"]) or (record["source"] == "rebuilt" and takes_rebuilt)
@@ -210,16 +210,6 @@ def matches(record, wanted):
     spellings = [version, re.sub(r"^\d+:", "", version)]
     spellings += [] if wanted.is_exact else [_release.canonical(version), _release.number(version)]
     return record["name"] == wanted.name and wanted.version in spellings and record["arch"] in (wanted.arch,) + ANY_ARCH
-
-
-def _read_record(path):
-    # type: (str) -> Dict[str, Any]
-    """Return the record beside a package, or {} if it is unreadable, as after a power failure."""
-    try:
-        with io.open(path, encoding="utf-8") as stream:
-            return json.load(stream)
-    except ValueError:
-        return {}
 
 
 def _write_record(path, record):

@@ -10,7 +10,6 @@ __metaclass__ = type
 
 import binascii
 import collections
-import os
 import socket
 import ssl
 import struct
@@ -28,7 +27,7 @@ Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
 TABLES = (("tcp", "TCP", "0A"), ("tcp6", "TCP", "0A"), ("udp", "UDP", "07"), ("udp6", "UDP", "07"))
 """The file in /proc/net, its protocol, and the state of a socket that waits for clients."""
 HANDSHAKE_SECONDS = 5.0
-ANSWERS = (
+HANDSHAKE_ERRORS = (
     (None, ("timed out",)),
     (ON, ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
     (OFF, ("wrong version", "unknown protocol", "record layer", "packet length")),
@@ -39,30 +38,12 @@ ANSWERS = (
 def sockets_of(pid, proc="/proc"):
     # type: (int, str) -> Set[Socket]
     """Return the listening sockets of a process; none if it has exited."""
-    directory = "{0}/{1}".format(proc, pid)
-    try:
-        links = set(procfs.as_owner(directory, lambda: _links(directory + "/fd")).split("\0"))
-    except EnvironmentError:
-        return set()
-    found = set()
+    targets = set((procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}).values())
+    found = set()  # type: Set[Socket]
     for table, protocol, state in TABLES:
-        for fields in [line.split() for line in procfs.read_text("{0}/net/{1}".format(directory, table)).splitlines()[1:]]:
-            if fields[3] == state and "socket:[{0}]".format(fields[9]) in links:
-                address, port = fields[1].split(":")
-                found.add(Socket(protocol, _address(address), int(port, 16)))
+        sockets = procfs.sockets(procfs.read_text("{0}/{1}/net/{2}".format(proc, pid, table)), state)
+        found.update(Socket(protocol, _address(address), port) for name, (address, port) in sockets.items() if name in targets)
     return found
-
-
-def _links(directory):
-    # type: (str) -> str
-    found = []
-    for path in [os.path.join(directory, name) for name in os.listdir(directory)]:
-        try:
-            found.append(os.readlink(path))
-        except OSError:
-            if os.path.lexists(path):
-                raise
-    return "\0".join(found)
 
 
 def _address(text):
@@ -96,7 +77,7 @@ def by_name(sockets, configured, proc="/proc"):
 
 def handshake(listener):
     # type: (Socket) -> Optional[str]
-    """Return ON if a port completes a TLS handshake, OFF if it answers otherwise, ALERT or FAILS if it breaks off, and None for silence.
+    """Return ON if a port completes a TLS handshake, OFF if it responds otherwise, ALERT or FAILS if it breaks off, and None for silence.
 
     No request follows the handshake, so the certificate is not verified.
     """
@@ -110,7 +91,7 @@ def handshake(listener):
         (context.wrap_socket(connection) if context else ssl.wrap_socket(connection)).close()
     except EnvironmentError as error:
         text = str(error).lower().replace("_", " ")
-        return next((answer for answer, signs in ANSWERS if any(sign in text for sign in signs)), FAILS)
+        return next((result for result, signs in HANDSHAKE_ERRORS if any(sign in text for sign in signs)), FAILS)
     finally:
         connection.close()
     return ON

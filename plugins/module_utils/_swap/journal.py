@@ -10,6 +10,9 @@ __metaclass__ = type
 
 import os
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, Log
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -36,6 +39,27 @@ def new_record(swap_id, state, run):
 def result_of(record):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     return {name: record.get(name, "") for name in RESULT}
+
+
+class Store(object):
+    """The files of the state directory that belong to swaps."""
+
+    def __init__(self, directory, swap_id):
+        # type: (str, str) -> None
+        self.directory = directory
+        self.kept = os.path.join(directory, "backup", swap_id, "swap")
+        self.log = Log(os.path.join(directory, "swap.log"))
+        self.lock = Lock(os.path.join(directory, "swap.lock"))
+        self._record = os.path.join(directory, "swap.json")
+
+    def read(self):
+        # type: () -> Dict[str, Any]
+        """Return the record of the latest swap, or {}."""
+        return read_json(self._record)
+
+    def write(self, record):
+        # type: (Dict[str, Any]) -> None
+        write_json(self._record, record)
 
 
 class Journal(object):

@@ -9,12 +9,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import signal
-import time
-import traceback
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import io_mebibytes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
@@ -26,16 +24,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.swap import 
 try:
     from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks  # noqa: F401
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store  # noqa: F401
     from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Node, Observation, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-FOLLOW_PAUSE = 0.05
-EXIT_PAUSE = 5.0
-LOCK_ATTEMPTS = 3
+HOLDER_SECONDS = 1.0
+EXIT_SECONDS = 5.0
 
 
 class Call(object):
@@ -64,7 +61,7 @@ class Call(object):
         """Run the swap and wait a limited time; the result says whether it finished."""
         make_dir(self.store.directory)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
-        if not self._take_lock(holder):
+        if not self.store.lock.take(holder, sleep=self.node.sleep):
             return self._join(wait)
         try:
             found = self._find_done() or self._start()
@@ -72,18 +69,9 @@ class Call(object):
             self.store.lock.release()
         return found if found["finished"] else self._follow(self.request.run, wait)
 
-    def _take_lock(self, holder):
-        # type: (Dict[str, Any]) -> bool
-        """Take the lock, with retries: a process that only tests it holds it briefly."""
-        for _attempt in range(LOCK_ATTEMPTS):
-            if self.store.lock.take(holder):
-                return True
-            self.node.sleep(FOLLOW_PAUSE)
-        return False
-
     def _join(self, wait):
         # type: (float) -> Dict[str, Any]
-        holder = self._holder()
+        holder = wait_until(self.store.lock.holder, HOLDER_SECONDS, self.node.sleep)  # written just after the lock is taken
         if (holder.get("id"), holder.get("state")) != (self.request.id, self.request.state):
             raise FleetError(
                 "another swap is running on this node: {0}, state {1}, process {2}".format(
@@ -93,16 +81,6 @@ class Call(object):
                 "wait for it to finish and call again",
             )
         return self._follow(holder["run"], wait)
-
-    def _holder(self):
-        # type: () -> Dict[str, Any]
-        """Return the lock's holder, which is written just after the lock is taken."""
-        for _attempt in range(20):
-            holder = self.store.lock.holder()
-            if holder:
-                return holder
-            self.node.sleep(FOLLOW_PAUSE)
-        return {}
 
     def _find_done(self):
         # type: () -> Optional[Dict[str, Any]]
@@ -187,58 +165,22 @@ class Call(object):
     def _follow(self, run, wait):
         # type: (str, float) -> Dict[str, Any]
         """Wait until the swap finishes, its process dies or the time is up."""
-        deadline = self.node.clock() + wait
-        while True:
-            over = self.store.lock.is_free() or self.node.clock() >= deadline
-            record = self.store.read()  # read after the lock check, because an exited process has written its final record
-            ours = record.get("run") == run
-            if ours and record["finished"]:
-                return self._ended(record)
-            if over:
-                # I/O shows the progress of copies and conversions. Polling causes I/O too, but has its own timeouts.
-                progress = record.get("progress", 0) + io_mebibytes(record["pid"]) if ours else 0
-                return dict(result_of(record) if ours else self._result(""), finished=False, run=run, progress=progress)
-            self.node.sleep(FOLLOW_PAUSE)
 
-    def _ended(self, record):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
-        """The process ends right after its last record; wait for it, so that the next call finds the lock free."""
-        deadline = self.node.clock() + EXIT_PAUSE
-        while not self.store.lock.is_free() and self.node.clock() < deadline:
-            self.node.sleep(FOLLOW_PAUSE)
-        return result_of(record)
+        def is_finished(record):
+            # type: (Dict[str, Any]) -> bool
+            return record.get("run") == run and record["finished"]
+
+        wait_until(lambda: self.store.lock.is_free() or is_finished(self.store.read()), wait, self.node.sleep)
+        record = self.store.read()  # read after the lock check, because an exited process has written its final record
+        if is_finished(record):
+            wait_until(self.store.lock.is_free, EXIT_SECONDS, self.node.sleep)  # so that the next call finds the lock free
+            return result_of(record)
+        if record.get("run") != run:
+            return dict(self._result(""), finished=False, run=run, progress=0)
+        # I/O shows the progress of copies and conversions. Polling causes I/O too, but has its own timeouts.
+        return dict(result_of(record), progress=record.get("progress", 0) + io_mebibytes(record["pid"]))
 
 
 def _resume_note(former):
     # type: (Dict[str, Any]) -> str
     return "resumed after an interruption in step {0}".format(former.get("step") or "(none)")
-
-
-def detach(action, log):
-    # type: (Callable[[], None], str) -> None
-    """Run action in a daemon process, without the caller's terminal or open files. Its output goes to log."""
-    child = os.fork()
-    if child:
-        os.waitpid(child, 0)
-        return
-    try:
-        os.setsid()
-        if not os.fork():
-            _redirect_output(log)
-            action()
-    except Exception:
-        traceback.print_exc()
-    finally:
-        os._exit(0)
-
-
-def _redirect_output(log):
-    # type: (str) -> None
-    signal.signal(signal.SIGHUP, signal.SIG_IGN)
-    os.chdir("/")
-    os.umask(0o022)
-    nothing = os.open(os.devnull, os.O_RDONLY)
-    output = os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
-    for target, source in ((0, nothing), (1, output), (2, output)):
-        os.dup2(source, target)
-    os.write(output, "{0} process {1}\n".format(time.strftime("%Y-%m-%d %H:%M:%S"), os.getpid()).encode("ascii"))

@@ -15,8 +15,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 
@@ -45,7 +44,7 @@ def _files_in(paths):
 def _was_edited_after_reboot(path, saved):
     # type: (str, Dict[str, Any]) -> bool
     """A reboot ends the package's scripts, and the service may have run for a long time since."""
-    init = Processes().process(1)
+    init = procfs.process(1)
     return bool(init and os.path.exists(path) and saved["taken"] < init.started < os.path.getmtime(path))
 
 

@@ -14,8 +14,8 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import locked
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -31,7 +31,7 @@ def refuse_running(meta, raft, proc="/proc"):
     # type: (str, str, str) -> None
     """Fail if a server uses the directory. A running 0.10 or 0.11 holds a flock on raft.db."""
     running = users_of(meta, proc)
-    if not running and not locked(raft):
+    if not running and Lock(raft).is_free():
         return
     named = ", ".join("{0} ({1})".format(process["pid"], " ".join(process["args"])) for process in running)
     raise FleetError(

@@ -117,23 +117,8 @@ def detached_shards(pid, trees, proc="/proc"):
     """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
-    known = {os.path.dirname(path) for path in open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
+    known = {os.path.dirname(path) for path in procfs.open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
     return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
-
-
-def open_files(pid, proc="/proc"):
-    # type: (int, str) -> List[str]
-    """Return the paths that a process has open or mapped, including deleted files."""
-    directory = os.path.join(proc, str(pid))
-
-    def read():
-        # type: () -> str
-        links = [os.path.join(directory, "fd", name) for name in os.listdir(os.path.join(directory, "fd"))]
-        mapped = [line.split(None, 5)[5:] for line in procfs.read(os.path.join(directory, "maps")).splitlines()]
-        return "\n".join([os.readlink(link) for link in links if os.path.islink(link)] + [os_path(path[0]) for path in mapped if path])
-
-    names = set(procfs.as_owner(directory, read).splitlines())
-    return [name[: -len(procfs.DELETED)] if name.endswith(procfs.DELETED) else name for name in names]
 
 
 def owner_ids(user, group):

@@ -11,7 +11,7 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, probes_from, request_from
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_swap

@@ -17,8 +17,8 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import host as cloudant_host
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host, check_program, owner_of, read
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
 
@@ -53,7 +53,7 @@ def test_a_command_outlives_the_session_of_the_caller(host):
 def test_a_command_that_does_not_end_resumes_and_is_waited_for(tmp_path):
     host = Host(str(tmp_path), 1)
     process = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    ticks = Processes().process(process.pid).ticks
+    ticks = procfs.process(process.pid).ticks
     write_json(str(tmp_path / "installer.running"), {"pid": process.pid, "ticks": ticks, "command": ["cast", "x"]})
     slept = []
     host.sleep = slept.append

@@ -17,10 +17,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.install import Installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
 OLD, NEW = "1.0.0.5", "1.1.0"
 CAST = "/opt/cloudant/bin/cast"
@@ -747,7 +747,7 @@ def test_two_calls_do_not_run_at_once(machine):
 
 def test_command_of_a_killed_call_finishes_first(machine):
     (machine.folder / "state").mkdir()
-    running = {"pid": os.getpid(), "ticks": Processes().process(os.getpid()).ticks, "command": ["cast"]}
+    running = {"pid": os.getpid(), "ticks": procfs.process(os.getpid()).ticks, "command": ["cast"]}
     write_json(str(machine.folder / "state" / "installer.running"), running)
     assert refusal(machine).facts["reason"] == "busy"
     assert machine.effects == 0

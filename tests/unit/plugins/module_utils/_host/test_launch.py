@@ -6,6 +6,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import fcntl
 import os
 import socket
 import subprocess
@@ -15,9 +16,16 @@ import time
 import pytest
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Processes, finish, launch, listening
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock, Log, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import (
+    Lock,
+    Log,
+    detach,
+    finish,
+    launch,
+    wait_until,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 
 TABLE = """  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 00000000:1F96 00000000:0000 0A 00000000:00000000 00:00000000 00000000   105        0 12345 1 0000000000000000 100 0 0 10 0
@@ -28,7 +36,7 @@ TABLE = """  sl  local_address rem_address   st tx_queue rx_queue tr tm->when re
 
 @pytest.mark.parametrize("port,sockets", [(8086, {"socket:[12345]"}), (8088, {"socket:[12346]"}), (80, set())])
 def test_listening(port, sockets):
-    assert listening(TABLE, port) == sockets
+    assert {name for name, (_address, number) in procfs.sockets(TABLE).items() if number == port} == sockets
 
 
 def wait_for(condition):
@@ -44,33 +52,33 @@ class TestProcesses(object):
         listener = socket.socket()
         listener.bind(("127.0.0.1", 0))
         listener.listen(1)
-        found = Processes().serving(listener.getsockname()[1])
+        found = procfs.serving(listener.getsockname()[1])
         listener.close()
         assert found.pid == os.getpid() and not found.replaced
         assert 0 < time.time() - found.started < 7 * 86400
 
     def test_no_listening_process(self):
-        assert Processes().serving(1) is None
+        assert procfs.serving(1) is None
 
     def test_alive_until_it_ended(self):
         child = subprocess.Popen(["sleep", "60"])
-        process = Processes().process(child.pid)
-        assert Processes().alive(process)
+        process = procfs.process(child.pid)
+        assert procfs.alive(process)
         assert abs(process.started - time.time()) < 2
-        assert not Processes().alive(process._replace(ticks=process.ticks + 1))
+        assert not procfs.alive(process._replace(ticks=process.ticks + 1))
         child.kill()
-        wait_for(lambda: not Processes().alive(process))
+        wait_for(lambda: not procfs.alive(process))
         child.wait()
-        assert Processes().process(child.pid) is None
+        assert procfs.process(child.pid) is None
 
     def test_a_binary_that_was_replaced_on_disk(self, tmp_path):
         program = str(tmp_path / "sleeper")
         subprocess.check_call(["cp", "/bin/sleep", program])
         child = subprocess.Popen([program, "60"])
         wait_for(lambda: os.readlink("/proc/{0}/exe".format(child.pid)) == program)
-        assert Processes().process(child.pid).replaced is False
+        assert procfs.process(child.pid).replaced is False
         os.unlink(program)
-        assert Processes().process(child.pid).replaced is True
+        assert procfs.process(child.pid).replaced is True
         child.kill()
         child.wait()
 
@@ -110,6 +118,23 @@ class TestLock(object):
         assert first.holder() == {"id": "b"}
         second.release()
 
+    def test_a_missing_lock_file_is_free(self, tmp_path):
+        assert Lock(str(tmp_path / "missing" / "lock")).is_free()
+
+    def test_a_probe_is_not_mistaken_for_a_job(self, tmp_path):
+        lock = Lock(str(tmp_path / "lock"))
+        with open(lock.path, "wb") as probe:
+            fcntl.flock(probe, fcntl.LOCK_SH)
+            assert lock.is_free()
+            assert lock.take({"id": "a"}, sleep=lambda _seconds: probe.close())
+        lock.release()
+
+
+def test_a_slow_condition_counts_against_the_time_limit():
+    pauses = []
+    assert not wait_until(lambda: time.sleep(0.2), 0.15, pauses.append)
+    assert pauses == []
+
 
 class TestJson(object):
     @pytest.mark.parametrize("content", [b"", b"{", b"[1]", b"\xff"])
@@ -133,14 +158,29 @@ class TestJson(object):
         assert read_json(path) == {"a": [1, None]} and read_json(path + ".none") == {}
         assert os.stat(path).st_mode & 0o777 == 0o600
 
+    def test_a_leftover_temporary_file_is_replaced_and_not_followed(self, tmp_path):
+        (tmp_path / "other").write_bytes(b"other")
+        os.symlink("other", str(tmp_path / "x.json.new"))
+        write_json(str(tmp_path / "x.json"), {"a": 1})
+        assert (tmp_path / "other").read_bytes() == b"other"
+        assert sorted(os.listdir(str(tmp_path))) == ["other", "x.json"]
+
+    def test_a_failed_write_leaves_only_the_former_file(self, tmp_path, monkeypatch):
+        path = str(tmp_path / "x.json")
+        write_json(path, {"a": 1})
+        monkeypatch.setattr(os, "fsync", lambda _descriptor: os.close(-1))
+        with pytest.raises(OSError):
+            write_json(path, {"a": 2}, durable=True)
+        assert read_json(path) == {"a": 1} and os.listdir(str(tmp_path)) == ["x.json"]
+
 
 def test_detached_it_outlives_its_caller_and_keeps_the_lock(tmp_path):
     """In a process of its own, for this one must not be forked by accident."""
     program = """
 import os, sys, time
 sys.path.insert(0, {path!r})
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import detach
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 lock = Lock("lock")
 assert lock.take({{}})
 folder = os.getcwd()

@@ -165,11 +165,11 @@ def test_one_concurrent_run_wins(folder):
     assert lock.read(folder)["run_id"] == "r" + str(codes.index(0))
 
 
-def test_a_stuck_guard_is_reported(folder):
+def test_a_stuck_guard_is_reported(folder, monkeypatch):
     os.makedirs(folder, 0o700)
     descriptor = os.open(folder, os.O_RDONLY)
     fcntl.flock(descriptor, fcntl.LOCK_EX)
-    ticks = iter([0.0, 5.0, 11.0])
+    monkeypatch.setattr(lock, "GUARD_SECONDS", 0.1)
     with pytest.raises(FleetError, match="busy"):
-        lock._guard(folder, lambda: next(ticks), lambda seconds: None)
+        lock._guard(folder)
     os.close(descriptor)

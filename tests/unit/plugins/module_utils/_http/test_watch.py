@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.watch import WatchFiles, is_alive, stopped, watch
+from ansible_collections.dbfleet.upgrade.plugins.modules.http_watch import WatchFiles, is_alive, stopped, watch
 
 UP = ProbeResult(200, "", "")
 MAINTENANCE = ProbeResult(404, "", "")
@@ -49,7 +49,7 @@ class Url(object):
 def seen(tmp_path, answers):
     url, notes = Url(answers), WatchFiles(str(tmp_path / "watch" / "lb1.json"))
     watch(notes.begin(url.url), url, 1.0, notes, url.is_over, url.now, url.sleep, 0.1)
-    return stopped(notes, 1.0, url.now, url.sleep)
+    return stopped(notes, 1.0, url.sleep)
 
 
 def test_a_url_that_always_responds(tmp_path):
@@ -80,7 +80,7 @@ def test_an_outage_that_did_not_end_is_reported(tmp_path):
 def test_a_watch_whose_process_was_killed_is_not_waited_for_forever(tmp_path):
     url, notes = Url([]), WatchFiles(str(tmp_path / "lb1.json"))
     notes.begin(url.url)
-    found = stopped(notes, 2.0, url.now, url.sleep)
+    found = stopped(notes, 2.0, url.sleep)
     assert found["finished"] is False
     assert url.time < 1003
 
@@ -97,7 +97,7 @@ def test_stopping_a_watch_removes_its_files(tmp_path):
 
 def test_no_watch_is_an_error(tmp_path):
     with pytest.raises(FleetError) as caught:
-        stopped(WatchFiles(str(tmp_path / "lb1.json")), 1.0, lambda: 0.0, lambda seconds: None)
+        stopped(WatchFiles(str(tmp_path / "lb1.json")), 1.0, lambda seconds: None)
     assert "There is no watch" in str(caught.value)
 
 
@@ -125,5 +125,5 @@ def test_the_last_response_of_a_watch_is_waited_for(tmp_path):
         assert notes.is_ended()
         notes.save(dict(record, requests=7, finished=True))
 
-    found = stopped(notes, 1.0, lambda: 0.0, sleep)
+    found = stopped(notes, 1.0, sleep)
     assert (found["requests"], found["finished"]) == (7, True)

@@ -21,15 +21,16 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as host_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Process
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import Process
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log, Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import context as site
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Package, Request
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
 

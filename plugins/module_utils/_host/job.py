@@ -1,0 +1,220 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Work that outlives a module call: detaching it, its lock and log, and waiting for it.
+
+A job holds its lock until its process ends in whatever way, so a free lock and an unfinished record mean that the job was killed.
+Each kind of job has its own file names and record, which later versions of the collection must be able to read.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import errno
+import fcntl
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+import traceback
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import close_on_exec
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, read_json
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PAUSE = 0.05
+PROBE_SECONDS = 0.25
+"""Longer than is_free() holds a lock."""
+
+
+def monotonic():
+    # type: () -> float
+    """Return monotonic seconds, or the wall clock on Python 2.7."""
+    return getattr(time, "monotonic", time.time)()
+
+
+def wait_until(condition, seconds, sleep=time.sleep, pause=PAUSE):
+    # type: (Callable[[], Any], float, Callable[[float], Any], float) -> Any
+    """Poll until condition() is true or the time is up, and return its last value."""
+    deadline, slept = monotonic() + seconds, 0.0
+    while True:
+        value = condition()
+        if value or slept >= seconds or monotonic() >= deadline:  # the clock of Python 2.7 can be set back
+            return value
+        sleep(pause)
+        slept += pause
+
+
+def fork(action):
+    # type: (Callable[[], None]) -> int
+    """Run action in a child process, which exits afterwards, and return its pid."""
+    child = os.fork()
+    if not child:
+        try:
+            action()
+        except Exception:
+            traceback.print_exc()
+        finally:
+            os._exit(0)
+    return child
+
+
+def detach(action, log):
+    # type: (Callable[[], None], str) -> None
+    """Run action in a daemon process, which inherits the caller's locks but not its terminal. Its output goes to log."""
+
+    def start_session():
+        # type: () -> None
+        os.setsid()
+        if not os.fork():
+            _redirect_output(log)
+            action()
+
+    os.waitpid(fork(start_session), 0)
+
+
+def _redirect_output(log):
+    # type: (str) -> None
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    os.chdir("/")
+    os.umask(0o022)
+    nothing = os.open(os.devnull, os.O_RDONLY)
+    output = os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
+    for target, source in ((0, nothing), (1, output), (2, output)):
+        os.dup2(source, target)
+    os.write(output, "{0} process {1}\n".format(time.strftime("%Y-%m-%d %H:%M:%S"), os.getpid()).encode("ascii"))
+
+
+def launch(argv, log):
+    # type: (List[str], str) -> subprocess.Popen[bytes]
+    """Start argv without waiting, with its output in the file log.
+
+    A daemon would keep a pipe open and block its reader. close_fds is not used on Python 2.7, where it tries every possible descriptor;
+    ours are all close-on-exec.
+    """
+    with open(os.devnull, "rb") as nothing, open(log, "ab") as output:
+        close_on_exec(nothing.fileno())
+        close_on_exec(output.fileno())
+        python3 = sys.version_info[0] >= 3
+        # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
+        return subprocess.Popen(  # pylint: disable=ansible-bad-function
+            argv,
+            stdin=nothing,
+            stdout=output,
+            stderr=subprocess.STDOUT,
+            cwd="/",
+            env={"PATH": PATH, "LC_ALL": "C", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"},
+            close_fds=python3,
+            preexec_fn=None if python3 else _default_sigpipe,
+        )
+
+
+def _default_sigpipe():
+    # type: () -> None
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+
+
+def finish(process, limit, clock=monotonic, sleep=time.sleep):
+    # type: (Any, float, Any, Any) -> Optional[int]
+    """Return the exit code, or None after limit seconds. Polling starts at 2 ms, because the wait may be downtime."""
+    begun = clock()
+    while process.poll() is None:
+        waited = clock() - begun
+        if waited >= limit:
+            return None
+        sleep(min(0.1, max(0.002, waited / 50)))
+    return process.returncode
+
+
+def try_flock(descriptor, mode=fcntl.LOCK_EX):
+    # type: (int, int) -> bool
+    """Lock an open file, unless another process holds a conflicting lock."""
+    try:
+        fcntl.flock(descriptor, mode | fcntl.LOCK_NB)
+    except EnvironmentError as error:
+        if error.errno not in (errno.EWOULDBLOCK, errno.EACCES):
+            raise
+        return False
+    return True
+
+
+class Lock(object):
+    """A lock file that describes its holder."""
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self.path = path
+        self._descriptor = None  # type: Optional[int]
+
+    def take(self, holder, seconds=PROBE_SECONDS, sleep=time.sleep):
+        # type: (Dict[str, Any], float, Callable[[float], Any]) -> bool
+        """Take the lock and record its holder, or return False after so many seconds."""
+        return wait_until(lambda: self._try(holder), seconds, sleep)
+
+    def _try(self, holder):
+        # type: (Dict[str, Any]) -> bool
+        descriptor = os.open(self.path, os.O_RDWR | os.O_CREAT, 0o600)
+        close_on_exec(descriptor)
+        if not try_flock(descriptor):
+            os.close(descriptor)
+            return False
+        os.ftruncate(descriptor, 0)
+        os.write(descriptor, json.dumps(holder).encode("utf-8"))
+        self._descriptor = descriptor
+        return True
+
+    def holder(self):
+        # type: () -> Dict[str, Any]
+        return read_json(self.path)
+
+    def is_free(self):
+        # type: () -> bool
+        """Return whether no process holds the lock, without waiting. The file need not exist."""
+        try:
+            with open(self.path, "rb") as source:
+                return try_flock(source.fileno(), fcntl.LOCK_SH)
+        except EnvironmentError as error:
+            if error.errno != errno.ENOENT and os.path.exists(self.path):
+                raise
+            return True
+
+    def release(self):
+        # type: () -> None
+        """Close this descriptor; a child process that inherited the lock still holds it."""
+        if self._descriptor is not None:
+            os.close(self._descriptor)
+            self._descriptor = None
+
+
+class Log(object):
+    """The log file for the output of a job's commands."""
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self.path = path
+
+    def position(self):
+        # type: () -> int
+        return os.path.getsize(self.path) if os.path.exists(self.path) else 0
+
+    def text(self, position):
+        # type: (int) -> str
+        """Return the output since a position."""
+        with open(self.path, "rb") as source:
+            source.seek(position)
+            return native(source.read().decode("utf-8", "replace"))
+
+    def tail(self, position, count=10):
+        # type: (int, int) -> List[str]
+        if not os.path.exists(self.path):
+            return []
+        return [line for line in self.text(position).splitlines() if line.strip()][-count:]
