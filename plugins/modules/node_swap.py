@@ -655,12 +655,12 @@ def swap(parameters, check_mode):
     store = Store(parameters["state_dir"], parameters["id"])
     if parameters["state"] == "prepared":
         if not check_mode:
-            Backup(store.kept).prepare(parameters["keep"], time.time())
+            Backup(store.backup_dir).prepare(parameters["keep"], time.time())
         return {"changed": True, "finished": True}
     node = node_from(parameters, store.log)
-    data = data_changes(parameters, store.kept, node.run_command, node.now)
-    restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.kept), (node.probe.host, node.probe.port))
-    hooks = swap_hooks(parameters, store.kept, node.run_command)
+    data = data_changes(parameters, store.backup_dir, node.run_command, node.now)
+    restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.backup_dir), (node.probe.host, node.probe.port))
+    hooks = swap_hooks(parameters, store.backup_dir, node.run_command)
     call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
     if result["outcome"] == "failed" or (result["outcome"] == "swapped" and result["error"]):

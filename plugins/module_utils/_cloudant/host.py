@@ -181,7 +181,7 @@ def owner_of(path):
     return found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode)
 
 
-def check_program(path):
+def check_installer(path):
     # type: (str) -> None
     """Fail unless the file can be executed."""
     if not os.path.isfile(path):

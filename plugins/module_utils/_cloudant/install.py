@@ -19,7 +19,7 @@ import re
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import check_program, read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import check_installer, read
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution
@@ -189,7 +189,7 @@ class Installation(object):
             raise FleetError("user is root", "the user of the database server", "correct user", reason="processes")
         self._hidden = config.secrets(self._node.cast_input(self._begun()))
         if self._journal["steps"].get("install") != ENDED:
-            check_program(self._options["installer"])
+            check_installer(self._options["installer"])
 
     def _verify(self):
         # type: () -> None

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds places to run programs on a hardened host: with noexec on the state directory, or a TMPDIR that only root can enter."""
+"""Runs binaries on a hardened host: with noexec on the state directory, or a TMPDIR that only root can enter."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,13 +30,13 @@ COPIES = "/usr/lib/dbfleet"
 
 def is_noexec(path):
     # type: (str) -> bool
-    """Return whether the file system for a path, which need not exist, forbids running programs."""
+    """Return whether the file system for a path, which need not exist, forbids execution."""
     while not os.path.exists(path):
         path = os.path.dirname(path) or os.curdir
     return bool(os.statvfs(path).f_flag & NOEXEC)
 
 
-def is_program(path):
+def is_executable(path):
     # type: (str) -> bool
     """Unlike os.access, this ignores noexec."""
     return os.path.isfile(path) and bool(os.stat(path).st_mode & 0o111)
@@ -45,7 +45,7 @@ def is_program(path):
 @contextlib.contextmanager
 def runnable(path):
     # type: (str) -> Iterator[str]
-    """Yield the path of a program, or of a temporary copy if its file system is mounted noexec."""
+    """Yield the path of a binary, or of a temporary copy if its file system is mounted noexec."""
     if not (os.path.isfile(path) and is_noexec(path)):
         yield path
         return
@@ -85,11 +85,11 @@ def self_extracting(argv):
 def require_space(path, copies=1):
     # type: (str, int) -> None
     """Raise FleetError unless COPIES can hold and run a file of this size several times."""
-    place = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
+    directory = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
     problems = (
-        (is_noexec(place), "it is mounted noexec too"),
-        (not os.access(place, os.W_OK), "it cannot be written"),
-        (free_space(place)["free"] < copies * os.path.getsize(path), "it is full"),
+        (is_noexec(directory), "it is mounted noexec too"),
+        (not os.access(directory, os.W_OK), "it cannot be written"),
+        (free_space(directory)["free"] < copies * os.path.getsize(path), "it is full"),
     )
     for problem in [text for applies, text in problems if applies]:
         raise FleetError(

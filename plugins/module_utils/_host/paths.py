@@ -71,15 +71,15 @@ def move_aside(path, directory):
     # type: (str, str) -> str
     """Move an entry to a sibling of its directory, usually on the same file system, and return the new path."""
     aside = "{0}.dbfleet-aside".format(directory.rstrip(os.sep))
-    place = wanted = os.path.join(aside, os.path.relpath(path, directory))
-    links.make_dirs(os.path.dirname(place), 0o700)
+    dest = wanted = os.path.join(aside, os.path.relpath(path, directory))
+    links.make_dirs(os.path.dirname(dest), 0o700)
     number = 1
-    while os.path.lexists(place):
+    while os.path.lexists(dest):
         number += 1
-        place = "{0}-{1}".format(wanted, number)
-    with links.inside(path) as source, links.inside(place) as target:
+        dest = "{0}-{1}".format(wanted, number)
+    with links.inside(path) as source, links.inside(dest) as target:
         shutil.move(source, target)
-    return path_text(place)
+    return path_text(dest)
 
 
 def move_matches_aside(directory, pattern):

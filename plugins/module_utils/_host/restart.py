@@ -33,12 +33,12 @@ CLOCK_SLACK = 2.0
 def start_blockers(shown, root=""):
     # type: (Dict[str, str], str) -> List[str]
     """Return the reasons why the service cannot start. shown: the unit's properties."""
-    program = _program(shown)
+    executable = _executable(shown)
     found = []
     if any(shown.get(name, "").startswith("masked") for name in ("LoadState", "UnitFileState")):
         found.append("its unit is masked")
-    if program and not os.access(root + program, os.X_OK):
-        found.append("its start command {0} does not exist or is not executable".format(program))
+    if executable and not os.access(root + executable, os.X_OK):
+        found.append("its start command {0} does not exist or is not executable".format(executable))
     return found
 
 
@@ -110,7 +110,7 @@ def start_arguments(shown, variables):
     return _split(VARIABLE.sub(lambda match: variables.get(match.group(1) or match.group(2), ""), " ".join(start_command(shown)[1:])))
 
 
-def _program(shown):
+def _executable(shown):
     # type: (Dict[str, str]) -> str
     words = start_command(shown)
     return words[0].lstrip("@-:+!") if words else ""
@@ -129,7 +129,7 @@ def _arguments(shown, then, args, exe):
     """Compare the command lines, unless a wrapper script starts the server."""
     names = [os.path.basename(word) for word in args]
     name = os.path.basename(exe)
-    if not args or os.path.basename(_program(shown)) != name:
+    if not args or os.path.basename(_executable(shown)) != name:
         return []
     wanted, running = start_arguments(shown, then), args[names.index(name) + 1 if name in names else 1 :]
     if wanted == running:

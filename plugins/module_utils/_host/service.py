@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Services of a node: systemd, and sysv or upstart through the program service."""
+"""Services of a node: systemd, and sysv or upstart through service(8)."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -44,7 +44,7 @@ LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.
 
 DROP_INS = "{0}/systemd/system/{1}.d"
 """Drop-ins below /run disappear at the next boot."""
-PATIENCE, HELD = "dbfleet-start.conf", "dbfleet-held.conf"
+TIMEOUT_DROP_IN, HOLD_DROP_IN = "dbfleet-start.conf", "dbfleet-held.conf"
 
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
 
@@ -71,7 +71,7 @@ def failure(states):
 
 
 class Systemd(object):
-    """launch(argv) starts a program, finish(process, limit) waits for it; both are parameters for tests."""
+    """launch(argv) starts a command, finish(process, limit) waits for it; both are parameters for tests."""
 
     def __init__(self, name, launch, finish, run=run_command, root=""):
         # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result], str) -> None
@@ -79,8 +79,8 @@ class Systemd(object):
         self._launch = launch
         self._finish = finish
         self._run = run
-        places = [DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")]
-        self._drop_ins, self._persistent = places
+        directories = [DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")]
+        self._drop_ins, self._persistent = directories
 
     def files(self):
         # type: () -> List[str]
@@ -137,42 +137,42 @@ class Systemd(object):
             raise FleetError("systemctl daemon-reload failed: {0}".format(result.err.strip()))
         self._run(["systemctl", "reset-failed", self.name])
 
-    def require_programs(self):
+    def require_executables(self):
         # type: () -> None
-        """Raise FleetError if the unit starts a program that does not exist, which would end with 203/EXEC."""
-        programs = [command[0] for command in service_info.start_commands(self.name, self._run) if os.path.isabs(command[0])]
-        for program in [path for path in programs if not os.access(path, os.X_OK)] + self._forbidden_program():
+        """Raise FleetError if the unit starts an executable that does not exist, which would end with 203/EXEC."""
+        commands = [command[0] for command in service_info.start_commands(self.name, self._run) if os.path.isabs(command[0])]
+        for binary in [path for path in commands if not os.access(path, os.X_OK)] + self._forbidden_executable():
             raise FleetError(
-                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(self.name, program),
+                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(self.name, binary),
                 remedy="correct the unit or drop-in (systemctl cat {0})".format(self.name),
             )
 
-    def _forbidden_program(self):
+    def _forbidden_executable(self):
         # type: () -> List[str]
-        """Return the main program if only its owner may run it, who is not the unit's user. InfluxDB 1.8.7 shipped such a script."""
+        """Return the main executable if only its owner may run it, who is not the unit's user. InfluxDB 1.8.7 shipped such a script."""
         shown = self._run(["systemctl", "show", self.name, "--property", "User,ExecStart,ExecStartEx"]).out
-        user, program = re.search(r"(?m)^User=(\S+)", shown), re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
-        if not (user and program and os.path.exists(program.group(1))) or re.search(r"flags=[^;]*(privileged|no-setuid)", shown):
+        user, binary = re.search(r"(?m)^User=(\S+)", shown), re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
+        if not (user and binary and os.path.exists(binary.group(1))) or re.search(r"flags=[^;]*(privileged|no-setuid)", shown):
             return []
-        info = os.stat(program.group(1))
+        info = os.stat(binary.group(1))
         may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), user_name(info.st_uid))
-        return [] if may_run else [program.group(1)]
+        return [] if may_run else [binary.group(1)]
 
     def extend_start_timeout(self):
         # type: () -> None
         """Disable the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a start that makes progress."""
-        _write_drop_in(self._drop_ins, PATIENCE, START_LIMIT.format(0))  # "infinity" needs systemd 229
+        _write_drop_in(self._drop_ins, TIMEOUT_DROP_IN, START_LIMIT.format(0))  # "infinity" needs systemd 229
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
         """Undo extend_start_timeout(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
-        self._remove_drop_in(PATIENCE)
+        self._remove_drop_in(TIMEOUT_DROP_IN)
         shown = self._run(["systemctl", "show", "-p", "Type", "-p", "TimeoutStartUSec", self.name]).out.splitlines()
         unit = dict(line.partition("=")[::2] for line in shown)
         allowed = sum(float(number) * SECONDS[part] for number, part in PART.findall(unit.get("TimeoutStartUSec", "")))
         if unit.get("Type") not in BLOCKING or not 0 < allowed < 2 * took:
             return ""
-        path = _write_drop_in(self._persistent, PATIENCE, START_LIMIT.format(10 * took))
+        path = _write_drop_in(self._persistent, TIMEOUT_DROP_IN, START_LIMIT.format(10 * took))
         self._run(["systemctl", "daemon-reload"])
         return path
 
@@ -182,12 +182,12 @@ class Systemd(object):
 
         Masking would fail the package scripts, and init scripts report a masked service as running (InfluxDB 0.7 and 0.8 on Debian 12).
         """
-        _write_drop_in(self._drop_ins, HELD, "[Unit]\nConditionPathExists=!/\n")
+        _write_drop_in(self._drop_ins, HOLD_DROP_IN, "[Unit]\nConditionPathExists=!/\n")
         self._run(["systemctl", "daemon-reload"])
 
     def release(self):
         # type: () -> None
-        self._remove_drop_in(HELD)
+        self._remove_drop_in(HOLD_DROP_IN)
 
     def _remove_drop_in(self, name):
         # type: (str) -> None
@@ -252,7 +252,7 @@ def systemd_state(shown):
 
 
 class Sysv(object):
-    """The script of /etc/init.d, or an upstart job, through the program service."""
+    """The script of /etc/init.d, or an upstart job, through service(8)."""
 
     def __init__(self, name, launch, finish, run=run_command):
         # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result]) -> None
@@ -289,7 +289,7 @@ class Sysv(object):
         # type: () -> None
         """Scripts are read again each time."""
 
-    def require_programs(self):
+    def require_executables(self):
         # type: () -> None
         """What a script starts is not known."""
 
@@ -342,7 +342,7 @@ class Sysv(object):
 
 def sysv_state(status):
     # type: (Result) -> State
-    """Exit code 0 is running, except for upstart, which answers 0 with "stop/waiting" (influxd's own script: 1 or 3)."""
+    """Exit code 0 is running, except for upstart, which exits with 0 with "stop/waiting" (influxd's own script: 1 or 3)."""
     return State(status.rc == 0 and "stop/waiting" not in status.out, False, False, 0, False)
 
 

@@ -49,7 +49,7 @@ class Period(object):
         wait_until(lambda: os.path.exists(path) or self._lock.is_free(), CAPTURE_TIMEOUT)
         return read_json(path)
 
-    def kept(self, shard):
+    def unchanged(self, shard):
         # type: (str) -> Optional[List[str]]
         """Return the TSM files of the snapshot that a shard still had at the start; None without a capture."""
         return self._opened.get("shards", {}).get(path_text(shard))

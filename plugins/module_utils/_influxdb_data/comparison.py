@@ -56,7 +56,7 @@ class Comparison(object):
     def use_capture(self):
         # type: () -> bool
         for position, period in enumerate(self._periods):
-            if period.kept(self._shard) is not None:
+            if period.unchanged(self._shard) is not None:
                 self._captured, self._periods = period, self._periods[: position + 1]
                 return True
         return False
@@ -84,7 +84,7 @@ class Comparison(object):
 
     def _borrowed(self):
         # type: () -> Dict[str, str]
-        return {name: file_path(self._captured.snapshot.dirs, self._shard, name) for name in self._captured.kept(self._shard)}
+        return {name: file_path(self._captured.snapshot.dirs, self._shard, name) for name in self._captured.unchanged(self._shard)}
 
     def _captured_files(self):
         # type: () -> Dict[str, str]

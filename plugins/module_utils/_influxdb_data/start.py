@@ -143,16 +143,16 @@ def _capture_data(snapshot, shard):
     """Return the TSM files that need no copy. A compaction may replace files meanwhile, so repeat until the listing is stable."""
     directory, target = os.path.join(os_path(snapshot.manifest["dirs"]["data"]), shard), os.path.join(snapshot.activity, "data", shard)
     for _attempt in range(ATTEMPTS):
-        found, kept = names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)), []
+        found, unchanged = names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)), []
         with unless_removed():
             for name in found:
                 info = os.stat(os.path.join(directory, name))
                 if name.endswith(tsm_file.SUFFIX) and is_same_file(info, snapshot.files(shard).get(name, {})):
-                    kept.append(name)
+                    unchanged.append(name)
                 else:
                     _save(os.path.join(directory, name), target, info)
             if found == names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)):
-                return kept
+                return unchanged
         remove_entry(target)
     raise FleetError("The files in {0} keep changing".format(directory))
 

@@ -43,7 +43,7 @@ OPEN_FILES = 65536
 """The limit in the vendor's unit."""
 
 UNLIMITED = {"MAX_SELECT_POINT": "0", "MAX_SELECT_SERIES": "0", "QUERY_TIMEOUT": "0s"}
-"""The trial server must answer whatever the live one did. Before 1.0 the section is [cluster]."""
+"""The trial server must serve whatever the live one did. Before 1.0 the section is [cluster]."""
 
 
 class Exited(FleetError):
@@ -79,7 +79,7 @@ class Server(object):
         os.mkdir(home, 0o700)
         os.chown(home, self._owner.pw_uid, self._owner.pw_gid)
 
-    def start(self, program):
+    def start(self, binary):
         # type: (str) -> None
         """Only root may enter the parent directories, so the server reaches its own through an inherited descriptor."""
         config = rehearsal.readable_copy(self._params["config"], self._home, self._owner)
@@ -87,11 +87,11 @@ class Server(object):
         fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
         home = "/proc/self/fd/{0}".format(descriptor)
         environ = environment(rehearsal.service_environment(self._params), home, read_text(config))
-        argv = ["./" + os.path.basename(program), "-config", os.path.join(home, os.path.basename(config))]
+        argv = ["./" + os.path.basename(binary), "-config", os.path.join(home, os.path.basename(config))]
         self._started = monotonic()
         with links.create(self._log) as log:
             self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-                argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(program), close_fds=False, preexec_fn=self._confine
+                argv, stdout=log, stderr=log, env=environ, cwd=os.path.dirname(binary), close_fds=False, preexec_fn=self._confine
             )
         os.close(descriptor)
 

@@ -35,7 +35,7 @@ PROCESS_NAME = "trial-influxd"
 """Monitoring and init scripts must not take the trial server for the service."""
 CRASH_SECONDS = 1
 """How long a server that has stopped responding may take to exit."""
-PATIENCE = 10
+TIMEOUT_FACTOR = 10
 """How many times longer than the live server the trial server, whose caches are cold, may take for a query."""
 
 
@@ -56,30 +56,30 @@ class Worker(object):
         job.lower_io_priority()
         try:
             self._workspace.create_storage(self._dirs["data"])
-            with execution.runnable(self._unpack()) as program:
-                self._try(program)
+            with execution.runnable(self._unpack()) as binary:
+                self._try(binary)
         except FleetError as error:
             self._report(problem=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:
             self._report(problem="The trial could not be set up: {0}.".format(error))
 
-    def _try(self, program):
+    def _try(self, binary):
         # type: (str) -> None
         """A clone of a running server can catch a file halfway, so even a failed start must happen twice."""
         if self._params["verify_files"]:
             self._check()
         served = Served(Api(self._params), self._dirs, self._params, self._workspace.storage)
         try:
-            self._round(program, served)
+            self._round(binary, served)
         except Exited:
             served = Served(Api(self._params), self._dirs, self._params, self._workspace.storage)
-            self._round(program, served)
+            self._round(binary, served)
         while not served.is_decided():
-            self._round(program, served)
+            self._round(binary, served)
         record = served.record()
         self._report(served=record, comparison=_combined(self._by_files, record) if self._by_files else record)
 
-    def _round(self, program, served):
+    def _round(self, binary, served):
         # type: (str, Served) -> None
         is_first = not served.rounds
         server = Server(self._params, os.path.join(self._workspace.storage, "server"), self._limit)
@@ -87,10 +87,10 @@ class Worker(object):
         served.read_live(lambda done, total: self._report(progress={"shards_done": done, "shards_total": total}))
         self._report(phase="snapshot", progress={})
         clone.clone(self._dirs, server.dirs, served.unneeded_shards())
-        clone.downgrade(self._dirs, server.dirs, self._params, os.path.dirname(program))
+        clone.downgrade(self._dirs, server.dirs, self._params, os.path.dirname(binary))
         if is_first and self._params["verify_files"]:
             self._snapshot(server.dirs)
-        server.start(program)
+        server.start(binary)
         self._report(phase="start-up", pid=server.process.pid)
         started = server.wait()
         if is_first and self._params["verify_files"]:
@@ -127,9 +127,9 @@ class Worker(object):
         packaged = self._workspace.package + self._params["program"]
         if not os.path.isfile(packaged):
             raise FleetError("The package does not contain {0}".format(self._params["program"]))
-        program = os.path.join(os.path.dirname(packaged), PROCESS_NAME)
-        os.rename(packaged, program)
-        return program
+        binary = os.path.join(os.path.dirname(packaged), PROCESS_NAME)
+        os.rename(packaged, binary)
+        return binary
 
     def _check(self):
         # type: () -> None
@@ -154,7 +154,7 @@ class Worker(object):
             self._report(
                 version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(params["timeout"]).version
             )
-        served.compare(Api(dict(params, timeout=PATIENCE * params["timeout"])))
+        served.compare(Api(dict(params, timeout=TIMEOUT_FACTOR * params["timeout"])))
         if served.rounds == 1 and params["verify_files"]:
             dirs = {part + "_dir": path_text(path) for part, path in server.dirs.items()}
             self._by_files = self._complete("verification", Verification(dict(params, **dirs)))["comparison"]

@@ -90,9 +90,9 @@ class Backup(object):
             for number, entry in enumerate(facts["service"])
         ]
         taken = [self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)]
-        kept = [_to_keep(links.resolve(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
+        entries = [_to_keep(links.resolve(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
         tools.sync_tree(self.directory)
-        noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=kept, tracks_edits=True)
+        noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=entries, tracks_edits=True)
         write_json(self._path("before.json"), noted, durable=True)
 
     def _take_file(self, dest, copy):
@@ -217,7 +217,7 @@ class Backup(object):
             make_dir(self._replaced)
             tools.replace_file(dest, copy, os.geteuid(), os.getegid(), 0o600)
 
-    def has_kept(self):
+    def has_keep_copy(self):
         # type: () -> bool
         return os.path.isdir(self._path("keep"))
 
@@ -239,7 +239,7 @@ class Backup(object):
 
     def copy_ahead(self, now):
         # type: (float) -> None
-        """Copy the settled files while the service runs; take_kept copies the rest."""
+        """Copy the settled files while the service runs; finish_keep_copy copies the rest."""
         prepared = read_json(self._ahead + ".json")
         if os.path.isdir(self._ahead) and prepared.get("keep") == [entry["path"] for entry in self._noted()]:
             tools.remove_entry(self._path("keep.partial"))
@@ -251,7 +251,7 @@ class Backup(object):
             tools.copy_settled(path, copy, settled)
         self._settled = settled
 
-    def take_kept(self):
+    def finish_keep_copy(self):
         # type: () -> None
         """Copy the remaining files of the stopped service. This counts as downtime."""
         if self._settled is None:
@@ -274,33 +274,33 @@ class Backup(object):
         directory = self._path("keep.partial")
         return [(entry["path"], os.path.join(directory, os.path.basename(entry["copy"]))) for entry in self._noted() if entry["existed"]]
 
-    def seal_kept(self):
+    def seal_keep_copy(self):
         # type: () -> None
         """Flush the copies and record their digests, which can wait until the service is up."""
-        if not self.has_kept() or os.path.exists(self._path("keep.json")):
+        if not self.has_keep_copy() or os.path.exists(self._path("keep.json")):
             return
         tools.sync_tree(self._path("keep"))
-        copies = [{"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._kept()]
+        copies = [{"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._copied()]
         write_json(self._path("keep.json"), {"copies": copies}, durable=True)
 
     def _noted(self):
         # type: () -> List[Dict[str, Any]]
         return self.before().get("keep", [])
 
-    def _kept(self):
+    def _copied(self):
         # type: () -> List[Dict[str, Any]]
         """Return the entries copied while the service was stopped; empty until the copy is complete."""
-        return self._noted() if self.has_kept() else []
+        return self._noted() if self.has_keep_copy() else []
 
-    def kept_differs(self):
+    def keep_copy_differs(self):
         # type: () -> bool
-        """Return whether a kept path differs from its copy."""
-        return any(tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"])) for entry in self._kept())
+        """Return whether a backed-up path differs from its copy."""
+        return any(tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"])) for entry in self._copied())
 
-    def kept_is_broken(self):
+    def keep_needs_restore(self):
         # type: () -> bool
-        """Return whether a restore was interrupted or a kept path is missing."""
-        gone = any(entry["existed"] and not os.path.exists(entry["path"]) for entry in self._kept())
+        """Return whether a restore was interrupted or a backed-up path is missing."""
+        gone = any(entry["existed"] and not os.path.exists(entry["path"]) for entry in self._copied())
         return gone or self.is_partly_restored()
 
     def is_partly_restored(self):
@@ -313,14 +313,14 @@ class Backup(object):
         """Return whether every rollback restores the copy. The current data is then renamed instead of copied."""
         return bool(self.before().get("put_back") == "always")
 
-    def restore_kept(self):
+    def restore_keep_copy(self):
         # type: () -> str
         """Set the current data aside and restore the copy; return the directory or suffix of the former."""
         marker = self._path("putting-back")
         if not os.path.exists(marker):
             write_json(marker, {"aside": self._unused_suffix() if self.renames() else self._put_aside()}, durable=True)
         aside = read_json(marker)["aside"]  # type: str
-        for entry in self._kept():
+        for entry in self._copied():
             if self.renames():
                 _rename_once(entry["path"], entry["path"] + aside)
             if entry["existed"]:
@@ -330,8 +330,8 @@ class Backup(object):
 
     def reinstate(self, aside):
         # type: (str) -> None
-        """Undo restore_kept(), given the directory that it returned."""
-        for entry in self._kept():
+        """Undo restore_keep_copy(), given the directory that it returned."""
+        for entry in self._copied():
             current = os.path.join(aside, os.path.basename(entry["copy"]))
             if os.path.lexists(current):
                 tools.mirror_entry(current, entry["path"])
@@ -339,12 +339,12 @@ class Backup(object):
     def has_moved(self, keep):
         # type: (List[str]) -> bool
         """Return whether the service now uses other paths than those that were copied."""
-        return bool(keep and self._kept()) and not {os.path.realpath(path) for path in keep} & {entry["path"] for entry in self._kept()}
+        return bool(keep and self._copied()) and not {os.path.realpath(path) for path in keep} & {entry["path"] for entry in self._copied()}
 
     def _unused_suffix(self):
         # type: () -> str
         number = 1
-        while any(os.path.lexists(entry["path"] + ASIDE.format(number)) for entry in self._kept()):
+        while any(os.path.lexists(entry["path"] + ASIDE.format(number)) for entry in self._copied()):
             number += 1
         return ASIDE.format(number)
 
@@ -356,7 +356,7 @@ class Backup(object):
         aside, partial = self._path("aside-{0}".format(number)), self._path("aside.partial")
         tools.remove_entry(partial)
         os.mkdir(partial, 0o700)
-        for entry in self._kept():
+        for entry in self._copied():
             if os.path.exists(entry["path"]):
                 tools.copy_entry(entry["path"], os.path.join(partial, os.path.basename(entry["copy"])))
         tools.sync_tree(partial)
@@ -390,7 +390,7 @@ class Backup(object):
         # type: () -> List[str]
         """Return the backed-up paths."""
         files = [entry["dest"] for entry in self._taken() if entry["existed"]]
-        return files + [entry["path"] for entry in self._kept() if entry["existed"]]
+        return files + [entry["path"] for entry in self._copied() if entry["existed"]]
 
 
 def _to_keep(path, copy):

@@ -127,11 +127,11 @@ def _validate_versions(context, observed):
 
 def _validate_backup(context):
     # type: (Context) -> None
-    kept, back = context.copies.before()["package"]["version"], context.request.rollback_package
-    if back and back.version != kept:
+    saved, back = context.copies.before()["package"]["version"], context.request.rollback_package
+    if back and back.version != saved:
         raise FleetError(
-            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, context.copies.directory, kept),
-            "version {0}".format(kept),
+            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, context.copies.directory, saved),
+            "version {0}".format(saved),
         )
 
 
@@ -145,9 +145,9 @@ def _require_serving(context, observed):
             "start it, or find out why it is down",
         )
     old = observed.installed.version != context.request.package.version
-    if old and not context.node.old_probe.passes(observed.old_answer):
+    if old and not context.node.old_probe.passes(observed.old_response):
         raise FleetError(
-            "the old version is not ready at {0}: {1}".format(context.node.old_probe.url, describe(observed.old_answer)),
+            "the old version is not ready at {0}: {1}".format(context.node.old_probe.url, describe(observed.old_response)),
             "a 2xx response{0}".format(" of version " + context.node.old_probe.version if context.node.old_probe.version else ""),
             "correct rollback_ready, or repair the node first",
         )
@@ -175,7 +175,7 @@ def _paths_exist(context):
     for spec in context.request.files:
         if not os.path.isfile(spec.src):
             raise FleetError("the file {0} for {1} does not exist".format(spec.src, spec.dest), remedy="stage it first")
-    for path in context.request.keep if not context.copies.has_kept() and context.request.put_back != "always" else []:
+    for path in context.request.keep if not context.copies.has_keep_copy() and context.request.put_back != "always" else []:
         if not os.path.exists(path):
             raise FleetError("{0} cannot be backed up because it does not exist".format(path), "a file or directory of the old version")
 

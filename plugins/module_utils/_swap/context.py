@@ -76,8 +76,8 @@ class Context(object):
     def old_version(self):
         # type: () -> str
         """Return the old package version, or "" if it is unknown."""
-        kept = self.copies.before().get("package", {}).get("version", "")
-        return kept or (self.request.rollback_package.version if self.request.rollback_package else "")
+        recorded = self.copies.before().get("package", {}).get("version", "")
+        return recorded or (self.request.rollback_package.version if self.request.rollback_package else "")
 
     def installed(self):
         # type: () -> Installed
@@ -110,7 +110,7 @@ class Context(object):
             if restarts:
                 self.node.service.release()
 
-    def look(self):
+    def observe(self):
         # type: () -> Observation
         state = self.node.service.state()
         placed = not self.files_to_place()
@@ -158,21 +158,21 @@ class Context(object):
         """Return whether the upgrade is complete. trusted: a finished swap recorded that."""
         present = observed.installed == Installed(self.request.package.version, True) and observed.placed
         present = present and not self.service_state.is_pending()
-        serves = observed.state.running and self.node.probe.passes(observed.answer) and not self.has_unfinished_data()
+        serves = observed.state.running and self.node.probe.passes(observed.response) and not self.has_unfinished_data()
         return present and serves and (trusted or self.runs_new(observed))
 
     def runs_new(self, observed):
         # type: (Observation) -> bool
         """Return whether the process started from the binary on disk, after the last change to package and files."""
-        other = observed.answer.version and not self.node.probe.passes(observed.answer)
+        other = observed.response.version and not self.node.probe.passes(observed.response)
         return not other and observed.process is not None and not observed.process.replaced and self._started_last(observed)
 
     def is_restored(self, observed, trusted):
         # type: (Observation, bool) -> bool
         has_files = self.copies.files_as_before(self.files_to_restore()) and all(map(self.is_placed, self.request.rollback_files))
         present = observed.installed == Installed(self.old_version(), True) and has_files and not self._is_as_new()
-        is_broken = self.copies.kept_is_broken() and not self.copies.has_moved(self.request.keep)
-        serves = observed.state.running and self.node.old_probe.passes(observed.old_answer) and not is_broken
+        is_broken = self.copies.keep_needs_restore() and not self.copies.has_moved(self.request.keep)
+        serves = observed.state.running and self.node.old_probe.passes(observed.old_response) and not is_broken
         complete = not self.missing() and not self.conffiles.is_pending() and not self.service_state.is_pending()
         return present and serves and complete and (trusted or self.is_untouched(observed) or self._started_last(observed))
 
@@ -194,7 +194,7 @@ class Context(object):
         """Return whether the process from before the swap still serves."""
         taken = self.copies.before().get("taken")
         older = observed.process is not None and (taken is None or observed.process.started < taken)
-        return older and self.node.old_probe.passes(observed.old_answer)
+        return older and self.node.old_probe.passes(observed.old_response)
 
     def _started_last(self, observed):
         # type: (Observation) -> bool

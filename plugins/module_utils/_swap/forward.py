@@ -66,7 +66,7 @@ class Forward(object):
     def fresh(self):
         # type: () -> None
         """Refuse prepared data changes that are out of date."""
-        if not self.copies.kept_is_broken():
+        if not self.copies.keep_needs_restore():
             self._refuse_stale()
 
     def _refuse_stale(self):
@@ -106,7 +106,7 @@ class Forward(object):
         at_start = self.observed.installed == Installed(old, True)
         if not self.journal.record["resumed"]:
             return at_start
-        ran_since = self.copies.has_kept() or self.copies.served() or not self.copies.files_as_before()
+        ran_since = self.copies.has_keep_copy() or self.copies.served() or not self.copies.files_as_before()
         return at_start and ran_since and old != self.request.package.version
 
     def snapshot(self):
@@ -179,7 +179,7 @@ class Forward(object):
         self.journal.attempt(self.copies.mark_started)
         self.node.service.extend_start_timeout()
         self.node.service.reload()
-        self.node.service.require_programs()
+        self.node.service.require_executables()
         return True
 
     def stop(self):
@@ -194,20 +194,20 @@ class Forward(object):
     def copy_ahead(self):
         # type: () -> Optional[bool]
         """Whole databases may have to be copied, and most of their files never change."""
-        if not self.restart_due or not self.request.keep or self.copies.has_kept() or not self.observed.state.running:
+        if not self.restart_due or not self.request.keep or self.copies.has_keep_copy() or not self.observed.state.running:
             return False
         self.copies.copy_ahead(self.node.now())
         return True
 
     def copy_keep(self):
         # type: () -> Optional[bool]
-        """Copy the kept paths, or finish restoring them after an interrupted rollback."""
-        if self.restart_due and self.copies.kept_is_broken():
-            self.copies.restore_kept()
+        """Copy the backed-up paths, or finish restoring them after an interrupted rollback."""
+        if self.restart_due and self.copies.keep_needs_restore():
+            self.copies.restore_keep_copy()
             return True
-        if not self.restart_due or not self.request.keep or self.copies.has_kept():
+        if not self.restart_due or not self.request.keep or self.copies.has_keep_copy():
             return False
-        self.copies.take_kept()
+        self.copies.finish_keep_copy()
         return True
 
     def data(self, change):
@@ -242,4 +242,4 @@ class Forward(object):
         self.journal.came_up()
         self.journal.record["served_by_new"] = True
         self.journal.attempt(self.copies.mark_served)
-        self.journal.attempt(self.copies.seal_kept)
+        self.journal.attempt(self.copies.seal_keep_copy)

@@ -47,7 +47,7 @@ class Store(object):
     def __init__(self, directory, swap_id):
         # type: (str, str) -> None
         self.directory = directory
-        self.kept = os.path.join(directory, "backup", swap_id, "swap")
+        self.backup_dir = os.path.join(directory, "backup", swap_id, "swap")
         self.log = Log(os.path.join(directory, "swap.log"))
         self.lock = Lock(os.path.join(directory, "swap.lock"))
         self._record = os.path.join(directory, "swap.json")

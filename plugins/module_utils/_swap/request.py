@@ -38,7 +38,7 @@ Request = collections.namedtuple(
         "stop_first",
         "serving",
         "put_back",
-        "folders",
+        "directories",
         "keep_unit",
         "left_by_new",
         "displaced",
@@ -52,7 +52,7 @@ Node = collections.namedtuple(
 )
 """A swap's access to the node. probe and old_probe test the new and the old version; finish waits for a launched process."""
 
-Observation = collections.namedtuple("Observation", ["installed", "placed", "state", "process", "answer", "old_answer"])
+Observation = collections.namedtuple("Observation", ["installed", "placed", "state", "process", "response", "old_response"])
 """The node at one moment. placed: all files are as requested; process: the one that serves, None if none was found."""
 
 

@@ -49,7 +49,7 @@ class Rollback(object):
         self.untouched = context.is_untouched(observed)
         self.old = context.old_version() or observed.installed.version
         self.install_due = observed.installed != Installed(self.old, True)
-        self.serves_now = observed.state.running and not self.untouched and context.node.probe.passes(observed.answer)
+        self.serves_now = observed.state.running and not self.untouched and context.node.probe.passes(observed.response)
         if self.serves_now:
             journal.attempt(self.copies.mark_served)
         self.never_served = watched and not self.serves_now and not self.copies.served()
@@ -61,7 +61,7 @@ class Rollback(object):
     def run(self):
         # type: () -> None
         self._refuse_impossible()
-        self.journal.attempt(self.copies.seal_kept)
+        self.journal.attempt(self.copies.seal_keep_copy)
         if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
             self.journal.attempt(self.copies.mark_started)
         self.context.snapshots.begin_rollback(self.journal.note)
@@ -148,22 +148,23 @@ class Rollback(object):
 
     def keep(self):
         # type: () -> Optional[bool]
-        never_served = self.never_served and self.copies.kept_differs()
+        never_served = self.never_served and self.copies.keep_copy_differs()
         unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.context.data)
-        if self.untouched or self.copies.has_moved(self.request.keep) or not (self.copies.kept_is_broken() or never_served or unreadable):
+        is_left_alone = self.untouched or self.copies.has_moved(self.request.keep)
+        if is_left_alone or not (self.copies.keep_needs_restore() or never_served or unreadable):
             return False
-        self._restore_kept()
+        self._restore_keep_copy()
         return True
 
     def _must_restore_data(self):
         # type: () -> bool
         """Return whether the backup must be restored. That happens before the old package is installed."""
-        return self.copies.renames() and self.install_due and self.copies.kept_differs()
+        return self.copies.renames() and self.install_due and self.copies.keep_copy_differs()
 
-    def _restore_kept(self):
+    def _restore_keep_copy(self):
         # type: () -> str
         self._has_undone_data = True
-        aside = self.copies.restore_kept()
+        aside = self.copies.restore_keep_copy()
         self.journal.note("what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside))
         return aside
 
@@ -226,7 +227,7 @@ class Rollback(object):
         self.node.service.extend_start_timeout()
         self.node.service.reload()
         if not self.untouched:
-            self.node.service.require_programs()
+            self.node.service.require_executables()
         return True
 
     def left(self):
@@ -271,7 +272,7 @@ class Rollback(object):
 
     def _copy_may_help(self):
         # type: () -> bool
-        return self.copies.has_kept() and not self.copies.has_moved(self.request.keep) and self.copies.kept_differs()
+        return self.copies.has_keep_copy() and not self.copies.has_moved(self.request.keep) and self.copies.keep_copy_differs()
 
     def _second_try(self, problem):
         # type: (str) -> None
@@ -280,7 +281,7 @@ class Rollback(object):
         self.journal.step("undo_stop", self.stop)
         asides = []  # type: List[str]
         had_undone = self._has_undone_data
-        self.journal.step("undo_keep", lambda: asides.append(self._restore_kept()))
+        self.journal.step("undo_keep", lambda: asides.append(self._restore_keep_copy()))
         try:
             for name in ("reload", "start", "ready"):
                 self.journal.step("undo_" + name, getattr(self, name))

@@ -44,14 +44,14 @@ class Call(object):
         self.node = node
         self.store = store
         self.spawn = spawn
-        self.context = Context(request, node, Backup(store.kept), data, snapshots, hooks)
+        self.context = Context(request, node, Backup(store.backup_dir), data, snapshots, hooks)
         self.context.resumes = check.is_underway(store.read(), request)
 
     def predict(self):
         # type: () -> Dict[str, Any]
         """Return the check mode result."""
         record = self.store.read()
-        observed = self.context.look()
+        observed = self.context.observe()
         check.validate(self.context, observed, check.is_underway(record, self.request), staged=False)
         done = self._is_done(observed, record)
         return dict(self._result("unchanged" if done else self.request.state), changed=not done)
@@ -96,16 +96,16 @@ class Call(object):
         former = self.store.read()
         record = new_record(self.request.id, self.request.state, self.request.run)
         journal = Journal(record, self.node.now, self.node.clock, lambda _record: None)
-        looks = []
-        journal.step("look", lambda: looks.append(self.context.look()))
+        observations = []
+        journal.step("look", lambda: observations.append(self.context.observe()))
         underway = check.is_underway(former, self.request)
-        if self._is_done(looks[0], former):
+        if self._is_done(observations[0], former):
             return self._finish_done(former, underway)
-        journal.step("verify", lambda: check.validate(self.context, looks[0], underway, staged=True))
-        self._take_over(record, former, looks[0], underway)
+        journal.step("verify", lambda: check.validate(self.context, observations[0], underway, staged=True))
+        self._take_over(record, former, observations[0], underway)
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
         journal.save()
-        self.spawn(self._worker(journal, looks[0]), self.store.log.path)
+        self.spawn(self._worker(journal, observations[0]), self.store.log.path)
         return result_of(record)
 
     def _worker(self, journal, observed):

@@ -64,7 +64,7 @@ class ServiceState(object):
         before = self.copies.before()
         files = [path for path in self.node.service.files() if _is_persistent(path)]
         stayed = [entry["dest"] for entry in before.get("service", []) if entry["stays"]]
-        named = self.request.folders + [entry["path"] for entry in before.get("folders", []) if entry["below"]]
+        named = self.request.directories + [entry["path"] for entry in before.get("folders", []) if entry["below"]]
         directories = sorted({links.resolve(path) for path in named if os.path.isdir(path)})
         above = {os.path.dirname(path) for path in directories} - set(directories)
         return {

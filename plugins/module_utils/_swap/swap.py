@@ -68,7 +68,7 @@ class Swap(object):
         # type: (str, Optional[Observation], bool) -> None
         rollback = None
         try:
-            rollback = Rollback(self.context, self.journal, observed or self.context.look(), watched)
+            rollback = Rollback(self.context, self.journal, observed or self.context.observe(), watched)
             rollback.run()
         except Exception as error:
             second = self._reason(error)
@@ -93,13 +93,13 @@ class Swap(object):
 
     def _reinstall(self, rollback):
         # type: (Rollback) -> None
-        context, observed = self.context, self.context.look()
-        if observed.installed == self.observed.installed and observed.state.running and context.node.probe.passes(observed.answer):
+        context, observed = self.context, self.context.observe()
+        if observed.installed == self.observed.installed and observed.state.running and context.node.probe.passes(observed.response):
             return
         context.request = context.request._replace(package=context.request.package or self._staged(self.observed.installed.version))
         check.verify_package(context, context.request.package)
         self.journal.step("redo_stop", rollback.stop)
-        forward = Forward(context, self.journal, context.look())
+        forward = Forward(context, self.journal, context.observe())
         for action in (forward.install, forward.service, rollback.return_files, forward.reload, forward.start, forward.ready, forward.stay):
             self.journal.step("redo_" + action.__name__, action)
 

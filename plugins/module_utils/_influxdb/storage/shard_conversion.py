@@ -149,7 +149,7 @@ class Conversion(object):
                 "no other conversion",
                 "wait for it or stop it; the next run handles its leftovers",
             )
-        if not self.program or not execution.is_program(self.program):
+        if not self.program or not execution.is_executable(self.program):
             raise FleetError(
                 "There is no binary {0} for the conversion".format(self.program or "influx_tsm"), "influx_tsm", REMEDY
             )

@@ -15,7 +15,12 @@ import sys
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import host as cloudant_host
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host, check_program, owner_of, read
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import (
+    Host,
+    check_installer,
+    owner_of,
+    read,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
@@ -176,10 +181,10 @@ def test_an_installer_is_a_binary(tmp_path, content, complaint):
     if content is not None:
         path.write_bytes(content)
     if complaint is None:
-        check_program(str(path))
+        check_installer(str(path))
         return
     with pytest.raises(FleetError, match=complaint) as caught:
-        check_program(str(path))
+        check_installer(str(path))
     assert caught.value.facts["reason"] == "installer"
 
 
@@ -187,7 +192,7 @@ def test_an_installer_where_nothing_can_be_run_is_refused(tmp_path, monkeypatch)
     (tmp_path / "x").write_bytes(b"#!")
     monkeypatch.setattr(os, "statvfs", lambda path: type("Found", (), {"f_flag": 9, "f_bavail": 9, "f_frsize": 9, "f_blocks": 9}))
     with pytest.raises(FleetError, match="noexec"):
-        check_program(str(tmp_path / "x"))
+        check_installer(str(tmp_path / "x"))
 
 
 def test_text_that_is_not_utf_8_is_refused(tmp_path):

@@ -155,7 +155,7 @@ class Host(object):
     def reload(self):
         self.effect("reload")
 
-    def require_programs(self):
+    def require_executables(self):
         if self.unit_problem:
             raise FleetError(self.unit_problem)
 
@@ -345,7 +345,7 @@ def request_for(host, **changes):
     ]
     values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "run", "package": package(host, NEW), "files": files}
     values.update(rollback_package=package(host, OLD), keep=[host.path("meta")])
-    values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", folders=[], keep_unit=False, left_by_new=[])
+    values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", directories=[], keep_unit=False, left_by_new=[])
     values.update(displaced=[], preserve=[], rollback_files=[], roll_forward=False)
     values.update(changes)
     return Request(**values)
@@ -920,7 +920,7 @@ class TestServiceState(object):
 
         host.install = installed
         for state in ("swapped", "restored"):
-            swap(host, state=state, folders=[host.path("var/data"), host.path("var/none")])
+            swap(host, state=state, directories=[host.path("var/data"), host.path("var/none")])
             seen.append([oct(mode_of(host.path(name))) for name in ("var", "var/data")])
         assert seen == [[oct(0o750), oct(0o700)]] * 2
 

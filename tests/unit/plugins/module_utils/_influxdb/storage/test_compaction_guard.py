@@ -52,7 +52,7 @@ def test_the_defaults_file_keeps_its_content_and_mode(tmpdir):
 def hooks_for(host, old, new):
     os.makedirs(host.path("root/run/systemd/system"))
     params = {"data_dir": host.path("data"), "wal_dir": host.path("wal"), "from_version": old, "to_version": new, "index_version": "tsi1"}
-    copies = swaps.CountedStore(host, swaps.request_for(host).id).kept
+    copies = swaps.CountedStore(host, swaps.request_for(host).id).backup_dir
     return StorageHooks(params, CompactionGuard("influxdb", host.path("root")), copies, host.run_command)
 
 
