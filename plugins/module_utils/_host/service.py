@@ -15,10 +15,9 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, procfs, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import pids, read_text, units, user_name
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -96,7 +95,7 @@ class Systemd(object):
         # type: (float) -> List[int]
         """Return the processes in the unit's control group."""
         unit = self._run(["systemctl", "show", "-p", "Id", self.name]).out.strip().partition("=")[2]
-        return [pid for pid in pids() if unit in units(pid)]
+        return [pid for pid in procfs.pids() if unit in procfs.units(pid)]
 
     def daemon_exited(self, since):
         # type: (float) -> bool
@@ -109,7 +108,7 @@ class Systemd(object):
             written = os.stat(path).st_mtime
         except OSError:
             return False
-        pid = read_text(path).strip()
+        pid = procfs.read_text(path).strip()
         return written >= since - MTIME_SLACK and pid.isdigit() and not os.path.exists("/proc/" + pid)
 
     def enabled(self):
@@ -155,7 +154,7 @@ class Systemd(object):
         if not (user and binary and os.path.exists(binary.group(1))) or re.search(r"flags=[^;]*(privileged|no-setuid)", shown):
             return []
         info = os.stat(binary.group(1))
-        may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), user_name(info.st_uid))
+        may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), procfs.user_name(info.st_uid))
         return [] if may_run else [binary.group(1)]
 
     def extend_start_timeout(self):
@@ -321,7 +320,7 @@ class Sysv(object):
 
     def start(self):
         # type: () -> Any
-        named = [log for path in self.files() for log in LOG_FILE.findall(read_text(path))]
+        named = [log for path in self.files() for log in LOG_FILE.findall(procfs.read_text(path))]
         self._logs = {log: os.path.getsize(log) if os.path.isfile(log) else 0 for log in named}
         return self._launch(["service", self.name, "start"])
 
@@ -342,7 +341,7 @@ class Sysv(object):
 
 def sysv_state(status):
     # type: (Result) -> State
-    """Exit code 0 is running, except for upstart, which exits with 0 with "stop/waiting" (influxd's own script: 1 or 3)."""
+    """Exit code 0 is running, except for upstart, which also returns 0 for "stop/waiting" (influxd's own script: 1 or 3)."""
     return State(status.rc == 0 and "stop/waiting" not in status.out, False, False, 0, False)
 
 

@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
-TABLES = (("tcp", "TCP", "0A"), ("tcp6", "TCP", "0A"), ("udp", "UDP", "07"), ("udp6", "UDP", "07"))
+TABLES = (("tcp", "TCP", procfs.LISTEN), ("tcp6", "TCP", procfs.LISTEN), ("udp", "UDP", "07"), ("udp6", "UDP", "07"))
 """The file in /proc/net, its protocol, and the state of a socket that waits for clients."""
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_ERRORS = (
