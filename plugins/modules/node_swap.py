@@ -542,13 +542,14 @@ import uuid
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call, detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -654,12 +655,12 @@ def swap(parameters, check_mode):
     store = Store(parameters["state_dir"], parameters["id"])
     if parameters["state"] == "prepared":
         if not check_mode:
-            Backup(store.kept).prepare(parameters["keep"], time.time())
+            Backup(store.backup_dir).prepare(parameters["keep"], time.time())
         return {"changed": True, "finished": True}
     node = node_from(parameters, store.log)
-    data = data_changes(parameters, store.kept, node.run_command, node.now)
-    restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.kept), (node.probe.host, node.probe.port))
-    hooks = swap_hooks(parameters, store.kept, node.run_command)
+    data = data_changes(parameters, store.backup_dir, node.run_command, node.now)
+    restore, snapshots = swap_snapshots.from_options(parameters, os.path.dirname(store.backup_dir), (node.probe.host, node.probe.port))
+    hooks = swap_hooks(parameters, store.backup_dir, node.run_command)
     call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
     if result["outcome"] == "failed" or (result["outcome"] == "swapped" and result["error"]):

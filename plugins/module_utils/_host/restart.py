@@ -33,12 +33,12 @@ CLOCK_SLACK = 2.0
 def start_blockers(shown, root=""):
     # type: (Dict[str, str], str) -> List[str]
     """Return the reasons why the service cannot start. shown: the unit's properties."""
-    program = _program(shown)
+    executable = _executable(shown)
     found = []
     if any(shown.get(name, "").startswith("masked") for name in ("LoadState", "UnitFileState")):
         found.append("its unit is masked")
-    if program and not os.access(root + program, os.X_OK):
-        found.append("its start command {0} does not exist or is not executable".format(program))
+    if executable and not os.access(root + executable, os.X_OK):
+        found.append("its start command {0} does not exist or is not executable".format(executable))
     return found
 
 
@@ -63,13 +63,13 @@ def differences(shown, files, process, proc="/proc", root=""):
     """Return how the next start would differ from the running process. files: the environment files."""
     if is_stale(shown, root):
         return ["its unit or a drop-in was changed since the last systemctl daemon-reload"]
-    directory = "{0}/{1}".format(proc, process["pid"])
+    args = procfs.command_line(process["pid"], proc)
     then = environment(shown.get("Environment", ""), files)
     found = list(_user(shown, process))
-    found += _arguments(shown, then, proc_words(directory, "cmdline"), process["exe"])
-    found += _variables(then, dict(entry.partition("=")[::2] for entry in proc_words(directory, "environ")))
-    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text(directory + "/limits"))
-    return found + ["{0} was changed since".format(path) for path in _newer(proc_words(directory, "cmdline"), process["started"])]
+    found += _arguments(shown, then, args, process["exe"])
+    found += _variables(then, procfs.try_inspect(process["pid"], "environ", procfs.variables, proc) or {})
+    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
+    return found + ["{0} was changed since".format(path) for path in _newer(args, process["started"])]
 
 
 def environment(stated, files):
@@ -97,16 +97,6 @@ def _split(text):
         return text.split()
 
 
-def proc_words(directory, name):
-    # type: (str, str) -> List[str]
-    """Split a NUL-separated file in /proc; empty if it is unreadable."""
-    try:
-        text = procfs.as_owner(directory, lambda: procfs.read("{0}/{1}".format(directory, name)))
-    except (IOError, OSError):
-        return []
-    return [word for word in text.split("\0") if word]
-
-
 def start_command(shown):
     # type: (Dict[str, str]) -> List[str]
     """Return the start command in { path=... ; argv[]=... ; ... }."""
@@ -120,7 +110,7 @@ def start_arguments(shown, variables):
     return _split(VARIABLE.sub(lambda match: variables.get(match.group(1) or match.group(2), ""), " ".join(start_command(shown)[1:])))
 
 
-def _program(shown):
+def _executable(shown):
     # type: (Dict[str, str]) -> str
     words = start_command(shown)
     return words[0].lstrip("@-:+!") if words else ""
@@ -139,7 +129,7 @@ def _arguments(shown, then, args, exe):
     """Compare the command lines, unless a wrapper script starts the server."""
     names = [os.path.basename(word) for word in args]
     name = os.path.basename(exe)
-    if not args or os.path.basename(_program(shown)) != name:
+    if not args or os.path.basename(_executable(shown)) != name:
         return []
     wanted, running = start_arguments(shown, then), args[names.index(name) + 1 if name in names else 1 :]
     if wanted == running:

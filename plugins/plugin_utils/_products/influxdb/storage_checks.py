@@ -187,7 +187,8 @@ def _cluster(node: InfluxNode, target: Target) -> str | None:
 def _installed_over_raft(node: InfluxNode, target: Target) -> str | None:
     if not node["installed_over_raft"]:
         return None
-    return f"{node['installed_over_raft']['installed']} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
+    installed = node["installed_over_raft"]["installed"]
+    return f"{installed} was installed over the raft.db of 0.10 or 0.11, on which it does not start. Nothing is lost"
 
 
 def _databases_on_disk(node: InfluxNode) -> dict[str, set[str]]:

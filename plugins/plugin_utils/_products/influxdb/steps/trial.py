@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 
 from .. import arguments
 from ..indexes import storage

@@ -21,15 +21,16 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as host_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.launch import Process
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import Process
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import Log, Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import context as site
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Package, Request
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
 
@@ -154,7 +155,7 @@ class Host(object):
     def reload(self):
         self.effect("reload")
 
-    def require_programs(self):
+    def require_executables(self):
         if self.unit_problem:
             raise FleetError(self.unit_problem)
 
@@ -344,7 +345,7 @@ def request_for(host, **changes):
     ]
     values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "run", "package": package(host, NEW), "files": files}
     values.update(rollback_package=package(host, OLD), keep=[host.path("meta")])
-    values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", folders=[], keep_unit=False, left_by_new=[])
+    values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", directories=[], keep_unit=False, left_by_new=[])
     values.update(displaced=[], preserve=[], rollback_files=[], roll_forward=False)
     values.update(changes)
     return Request(**values)
@@ -919,7 +920,7 @@ class TestServiceState(object):
 
         host.install = installed
         for state in ("swapped", "restored"):
-            swap(host, state=state, folders=[host.path("var/data"), host.path("var/none")])
+            swap(host, state=state, directories=[host.path("var/data"), host.path("var/none")])
             seen.append([oct(mode_of(host.path(name))) for name in ("var", "var/data")])
         assert seen == [[oct(0o750), oct(0o700)]] * 2
 
