@@ -39,8 +39,9 @@ class MetaNode:
         return [*(found["meta"] or []), *(found["data"] or [])]
 
     def has_all_versions(self) -> bool:
-        """Return whether every member has reported its version."""
-        return all(member["version"] for member in self.members())
+        """Return whether every member has reported its version. Without a quorum, a node lists no members."""
+        members = self.members()
+        return bool(members) and all(member["version"] for member in members)
 
     def _post(self, path: str, address: str) -> None:
         """Retry a POST until it succeeds. A node rejects it just after startup or without a leader."""

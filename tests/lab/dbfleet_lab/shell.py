@@ -79,4 +79,4 @@ def wait_until(what: str, reached: Callable[[], bool], limit: float = PATIENCE) 
         except (OSError, http.client.HTTPException, LabError) as error:
             last = f": {error}"
         time.sleep(0.2)
-    raise LabError(f"timed out after {limit:.0f} s waiting until{what}{last}")
+    raise LabError(f"timed out after {limit:.0f} s waiting until {what}{last}")

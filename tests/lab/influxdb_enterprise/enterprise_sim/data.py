@@ -20,11 +20,12 @@ import tarfile
 import tempfile
 import time
 from collections import Counter
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from enterprise_sim import documented
-from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_signal
+from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_signal, write_atomically
 from enterprise_sim.web import REQUEST_ERRORS, Request, Response, request_json, send_request, serve
 
 ENGINE = "/usr/lib/influxdb/engine"
@@ -98,7 +99,11 @@ class Queue:
         """The queue size that statistics report."""
         if time.time() - self.emptied > PURGE:
             self.shown = 0
-        return self.shown + sum(place.stat().st_size for place in self.files)
+        size = self.shown
+        for place in self.files:
+            with suppress(FileNotFoundError):  # another thread has sent or renamed it
+                size += place.stat().st_size
+        return size
 
 
 class Data:
@@ -271,7 +276,7 @@ class Data:
     def serve_members(self, request: Request) -> Response:
         """Serve the meta nodes on the cluster port."""
         if request.page == "/join":
-            self.file.write_text(request.body.decode(), encoding="utf-8")
+            write_atomically(self.file, request.body.decode())
             return Response.of({"tcpAddr": self.tcp, "httpAddr": self.http})
         return Response(200, self.backup()) if request.page == "/backup" else Response.of(self.shards())
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from enterprise_sim import documented
-from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_signal
+from enterprise_sim.node import Settings, config_path, port, repeat, wait_for_signal, write_atomically
 from enterprise_sim.web import REQUEST_ERRORS, Request, Response, request_json, send_request, serve
 
 EXPIRES = 30.0
@@ -90,7 +90,7 @@ class Meta:
         """Save the state."""
         self.state = {**state, "by": self.version}
         self.file.parent.mkdir(parents=True, exist_ok=True)
-        self.file.write_text(json.dumps(self.state), encoding="utf-8")
+        write_atomically(self.file, json.dumps(self.state))
 
     def handle(self, request: Request) -> Response:
         """Handle a request from a client or another node."""

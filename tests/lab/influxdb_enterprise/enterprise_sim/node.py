@@ -62,6 +62,13 @@ def config_path(arguments: Sequence[str], version: str) -> str:
     return path
 
 
+def write_atomically(path: Path, text: str) -> None:
+    """Replace a file, so that neither another thread nor the next start finds it empty."""
+    temporary = path.with_suffix(f".{threading.get_ident()}")
+    temporary.write_text(text, encoding="utf-8")
+    temporary.replace(path)
+
+
 def repeat(work: Callable[[], None], pause: float) -> None:
     """Run a job periodically in the background."""
 

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Forming and running a simulated cluster does not depend on the timing of its threads."""
+
+from __future__ import annotations
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+
+TESTS = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(TESTS / "lab/influxdb_enterprise"))
+sys.path.insert(0, str(TESTS / "lab"))
+
+from enterprise_sim.data import Data, Queue  # noqa: E402
+from enterprise_sim.meta import Meta  # noqa: E402
+from enterprise_sim.node import Settings  # noqa: E402
+from enterprise_sim.web import Request  # noqa: E402
+
+from dbfleet_lab.meta import MetaNode  # noqa: E402  (the paths above are needed first)
+
+VERSION = "1.8.11-c1.2.0"
+
+
+@pytest.fixture
+def settings(tmp_path):
+    config = tmp_path / "node.conf"
+    config.write_text(f'[meta]\n  dir = "{tmp_path}"\n')
+    return Settings(str(config))
+
+
+def interrupt_writes(monkeypatch, action):
+    """Run an action whenever a file has been opened for writing and is still empty."""
+
+    def write_text(path, text, encoding):
+        with path.open("w", encoding=encoding) as file:
+            action()
+            file.write(text)
+
+    monkeypatch.setattr(Path, "write_text", write_text)
+
+
+def test_a_data_node_can_poll_while_it_is_added(settings, monkeypatch):
+    """An exception would end the polling thread, and the node would never report its version."""
+    data = Data(settings, VERSION)
+    interrupt_writes(monkeypatch, data.poll)
+    assert data.serve_members(Request("POST", "/join", {}, b"[]")).status == 200
+    assert json.loads(data.file.read_text()) == []
+
+
+def test_a_meta_node_that_was_stopped_while_saving_starts_again(settings, monkeypatch):
+    meta = Meta(settings, VERSION)
+    meta.save({**meta.state, "index": 1})
+    interrupt_writes(monkeypatch, sys.exit)
+    with pytest.raises(SystemExit):
+        meta.save({**meta.state, "index": 2})
+    monkeypatch.undo()
+    assert Meta(settings, VERSION).state["index"] == 1
+
+
+def test_the_queue_size_omits_a_request_that_was_sent_meanwhile(tmp_path, monkeypatch):
+    queue = Queue(tmp_path)
+    (tmp_path / "2").write_text("queued")
+    monkeypatch.setattr(Queue, "files", [tmp_path / "1", tmp_path / "2"])
+    assert queue.bytes == len("queued")
+
+
+def test_a_cluster_without_a_quorum_is_not_ready(monkeypatch):
+    monkeypatch.setattr(MetaNode, "members", lambda _node: [])
+    assert not MetaNode("meta1").has_all_versions()
