@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -50,6 +51,11 @@ def lines(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str] 
         yield from process.stdout
     if process.returncode != 0:
         raise ToolError(f"exit code {process.returncode} from: {shlex.join(map(str, command))}")
+
+
+def without_colors(text: str) -> str:
+    """Remove a terminal's color codes."""
+    return re.sub(r"\x1b\[[0-9;]*m", "", text)
 
 
 def say(line: str) -> None:

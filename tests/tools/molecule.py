@@ -8,6 +8,8 @@ MOLECULE_EPHEMERAL_DIRECTORY.
 
 from __future__ import annotations
 
+import json
+import re
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -18,6 +20,12 @@ from common import ToolError
 
 SLOWEST = ["cloudant_local", "cloudant_db", "influxdb_enterprise", "influxdb_to_enterprise", "influxdb_legacy"]
 """These start first, so that both workers finish at about the same time."""
+FAILED_RECAP = re.compile(r"^\S+ +: ok=.* (unreachable|failed)=[1-9]", re.MULTILINE)
+FAILED_RESULT = re.compile(r"^(?:fatal|failed): (\[.*?)(?:: \w+!)? => (?=\{)(?!.*\n\.\.\.ignoring)", re.MULTILINE)
+"""Matches up to the result of a task or loop item, and captures the host and the item."""
+TASK = re.compile(r"^(?:TASK|RUNNING HANDLER) \[(.*)\]", re.MULTILINE)
+EXCERPT = 400
+"""How many characters of a failed task's message and stderr are repeated."""
 
 
 def scenarios(tree: Path) -> list[str]:
@@ -33,8 +41,26 @@ def scenarios(tree: Path) -> list[str]:
     return wanted
 
 
-def run_scenario(tools: Path, tree: Path, name: str) -> None:
-    """Run one scenario from create to destroy, with its name before each line."""
+def failed_task(output: str) -> list[str]:
+    """Describe the last failure in the first playbook that failed: the task, its message and the end of its stderr."""
+    text = common.without_colors(output)
+    recap = FAILED_RECAP.search(text)
+    failures = list(FAILED_RESULT.finditer(text, 0, recap.start())) if recap else []
+    if not failures:
+        return []
+    last = failures[-1]
+    task = ["unknown", *TASK.findall(text, 0, last.start())][-1]
+    try:
+        result, _end = json.JSONDecoder().raw_decode(text, last.end())
+    except ValueError:  # another process wrote into the result
+        result = {"msg": text[last.end() :]}
+    message = " ".join(str(result.get("msg", "no message")).split())
+    stderr = " | ".join((result.get("stderr") or result.get("module_stderr") or "").strip().splitlines())
+    return [f'task "{task}" {last[1]}: {message[:EXCERPT]}', *([f"stderr: {stderr[-EXCERPT:]}"] if stderr else [])]
+
+
+def run_scenario(tools: Path, tree: Path, name: str, output: list[str]) -> None:
+    """Run one scenario from create to destroy. Print its lines after its name, and add them to `output`."""
     settings = {
         **common.ansible_settings(tools, common.collections_path(tree)),
         **common.packed_once(common.collections_path(tree)),
@@ -46,15 +72,21 @@ def run_scenario(tools: Path, tree: Path, name: str) -> None:
     base: list[str | Path] = ["--base-config", config] if config.exists() else []
     for line in common.lines(tools / "molecule", *base, "test", "--scenario-name", name, cwd=tree, env=settings):
         common.say(f"{name} | {line}")
+        output.append(line)
 
 
 def molecule() -> bool:
-    """Run the selected scenarios."""
+    """Run the selected scenarios, then repeat their failed tasks, because CI may show only the end of the log."""
     tools = venvs.environment("molecule") / "bin"
     tree = common.copy_tree("molecule")
-    jobs = {f"scenario {name}": partial(run_scenario, tools, tree, name) for name in scenarios(tree)}
+    outputs: dict[str, list[str]] = {name: [] for name in scenarios(tree)}
+    jobs = {f"scenario {name}": partial(run_scenario, tools, tree, name, outputs[name]) for name in outputs}
     with ThreadPoolExecutor(max_workers=2) as pool:
-        return all(list(pool.map(common.attempt, jobs, jobs.values())))
+        passed = all(list(pool.map(common.attempt, jobs, jobs.values())))
+    for name, output in outputs.items():
+        for line in failed_task("".join(output)):
+            common.say(f"FAILED {name}: {line}\n")
+    return passed
 
 
 if __name__ == "__main__":

@@ -19,10 +19,12 @@ from dataclasses import dataclass
 
 import common
 
-FAILURE = re.compile(r"\b(FAILED|ERROR|fatal:)")
+FAILURE = re.compile(r"\b(FAILED|ERROR|fatal:|failed: \[)")
 """Matches the error lines of pytest, Ansible and these tools."""
 REPEATED = 5
 """How many of a phase's last error lines are repeated."""
+WIDTH = 600
+"""How many characters of each are repeated. Ansible prints a whole result on one line."""
 
 
 @dataclass(frozen=True)
@@ -86,8 +88,9 @@ def make(target: str, mark: str, failures: deque[str]) -> None:
     """Run make, stream its output and collect the error lines."""
     for line in common.lines("make", "--no-print-directory", target, cwd=common.REPOSITORY):
         common.say(mark + line)
-        if FAILURE.search(line):
-            failures.append(line.rstrip())
+        plain = common.without_colors(line).rstrip()
+        if FAILURE.search(plain):
+            failures.append(plain[:WIDTH])
 
 
 def summary(rows: list[Row], seconds: float) -> str:
