@@ -148,7 +148,7 @@ def test_hinted_handoff_blocks_the_upgrade(lasting: Cluster) -> None:
 
 
 MARKS = [
-    pytest.param(task("influxdb", "Take the fingerprint"), id="stage"),
+    pytest.param(task("influxdb_enterprise", "Check for an existing baseline"), id="stage"),
     pytest.param(task("influxdb_enterprise", "Wait until the cluster reports the node's version"), id="meta"),
     pytest.param("Wave 4 of 5", id="between"),
     pytest.param("data1  swap: ", id="swap"),

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 TESTS = Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(TESTS / "lab/influxdb_enterprise"))
+sys.path.insert(0, str(TESTS / "lab/simulators/influxdb_enterprise"))
 sys.path.insert(0, str(TESTS / "lab"))
 
 from enterprise_sim.data import Data, Queue  # noqa: E402

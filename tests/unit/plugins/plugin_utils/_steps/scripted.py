@@ -1,0 +1,63 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A host for unit tests of steps: its modules return scripted results."""
+
+from pathlib import Path
+
+import yaml
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+
+ROLES = Path(__file__).parents[5] / "roles"
+RUN = {"id": "r1", "direction": "upgrade", "path": "auto", "started": 0.0, "check": False}
+
+
+class Modules:
+    """results holds, by a module's short name, a result, a list of successive results, or a function of the arguments."""
+
+    def __init__(self, results):
+        self.results, self.calls = results, []
+
+    def run(self, module, arguments, dry_run, delegate):
+        name = module.rpartition(".")[2]
+        self.calls.append((name, {**arguments, "dry_run": dry_run, "delegate": delegate}))
+        result = self.results[name]
+        return dict(result.pop(0) if isinstance(result, list) else result(arguments) if callable(result) else result)
+
+    def shell(self, command):
+        return self.run("shell", {"command": command}, False, None)
+
+    def define(self, facts):
+        pass
+
+    @property
+    def names(self):
+        return [name for name, _arguments in self.calls]
+
+    def arguments(self, name):
+        """Return the arguments of each call of a module, with dry_run and delegate."""
+        return [arguments for called, arguments in self.calls if called == name]
+
+
+def scripted(scope, results=None, *, direction="upgrade", run=None, others=None, check_mode=False, **variables):
+    """Return a scope on the host "a", and its modules. Every role's defaults apply, except those that are templates.
+
+    run holds further facts of localhost, and others the variables of other hosts.
+    """
+    defaults = {
+        name: value
+        for file in ROLES.glob("*/defaults/main.yml")
+        for name, value in (yaml.safe_load(file.read_bytes()) or {}).items()
+        if "{{" not in str(value)
+    }
+    hosts = {
+        "a": variables,
+        "localhost": {"fleet_run": {**RUN, "direction": direction}, **(run or {})},
+        **(others or {}),
+    }
+    hostvars = {name: {**known, "inventory_hostname": name} for name, known in hosts.items()}
+    modules = Modules(results or {})
+    known = {**defaults, "fleet_cluster": "a", "fleet_cache_dir": "/cache", **hostvars["a"], "hostvars": hostvars}
+    return scope(Host(known, lambda value: value, modules, check_mode)), modules
