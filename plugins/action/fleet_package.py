@@ -15,17 +15,8 @@ from urllib.parse import urlsplit
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.dbfleet.upgrade.plugins.filter import (
-    cloudant_db,
-    cloudant_lb,
-    fleet,
-    influxdb,
-    influxdb_enterprise,
-    influxdb_legacy,
-)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import load
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import signature
@@ -35,11 +26,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model imp
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
-# Every run reads its packages first, and ansible-playbook imports an action before it forks the process that runs it.
-load(
-    *(plugin.FUNCTIONS for plugin in (cloudant_db, cloudant_lb, fleet, influxdb, influxdb_enterprise, influxdb_legacy))
-)
 
 ARGUMENTS: dict[str, Any] = {
     "package": {

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import traceback
 import uuid
+from importlib import import_module
+from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
@@ -19,6 +21,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.executor import Executor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+
+# ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step calls.
+for _file in Path(__file__).parent.glob("[a-z]*.py"):
+    import_module(f"ansible_collections.dbfleet.upgrade.plugins.action.{_file.stem}")
 
 STEPS = {
     f"{role.name}.{step.__name__}": (role.scope, step) for role in (FLEET, *PRODUCTS, *UTILITIES) for step in role.steps

@@ -2,14 +2,63 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller's part of a cleanup: the check across a cluster, and the listing."""
+"""The steps of the role cleanup, with the check across a cluster and the listing."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import names, size
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Role, Scope, Setting, flag, text
+
+STATE_DIR = "/var/lib/dbfleet"
+
+
+class Cleanup(Scope):
+    prefix = "cleanup_"
+
+    remove_newer_data = Setting(flag)
+    data_dirs = Setting(as_list)
+    state_dir = Setting(text, "fleet_state_dir", STATE_DIR)
+    accept = Setting(accepted_ids, "fleet_accept", [])
+
+    survey = Fact[Result]({})  # results of node_cleanup
+    result = Fact[Result]({})
+
+    @property
+    def options(self) -> Facts:
+        return {name: getattr(self, name) for name in ("state_dir", "data_dirs", "remove_newer_data", "accept")}
+
+
+def measure(cleanup: Cleanup) -> Facts:
+    """Return the lines to show, and the options for the cluster's members outside the run."""
+    host, hostvars = cleanup.host, cleanup.host.hostvars
+    cleanup.survey = (host if host.check_mode else host.dry_run).attempt("node_cleanup", **cleanup.options)
+    # This host's inventory value does not apply to another host, but a play variable does.
+    shared = STATE_DIR if "fleet_state_dir" in hostvars[host.name] else cleanup.state_dir
+    peers = cleanup_peers(host.name, hostvars, cleanup.variables["__cleanup_outside"])
+    return {
+        "lines": cleanup_listing(cleanup.survey, True) if host.check_mode and "removed" in cleanup.survey else [],
+        "peers": {
+            name: {**cleanup.options, "state_dir": hostvars[name].get("fleet_state_dir", shared)} for name in peers
+        },
+    }
+
+
+def remove(cleanup: Cleanup) -> Facts:
+    host = cleanup.host
+    fail_on(cleanup_refusal(host.name, host.hostvars, cleanup.variables["ansible_play_hosts_all"]))
+    if host.check_mode:
+        return {"lines": []}
+    cleanup.result = host.call("node_cleanup", **cleanup.options)
+    return {"lines": cleanup_listing(cleanup.result, False)}
+
+
+CLEANUP = Role("cleanup", Cleanup, (measure, remove))
 
 
 def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> str:

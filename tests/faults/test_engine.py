@@ -204,3 +204,37 @@ def test_the_default_callback_fails_one_task_with_a_hook_error(tmp_path):
     tasks = (tmp_path / "output.txt").read_text().split("\nTASK [")
     assert ["fatal:" in task for task in tasks if "smoke on a1" in task] == [True, False]  # the hook, then the summary
     assert "smoke on a1" in run.nodes["a1"]["reason"]
+
+
+STEP_PLAY = """
+- hosts: a1
+  gather_facts: false
+  vars: {fleet_role: a play variable}
+  module_defaults:
+    group/dbfleet.upgrade.all: {}
+    dbfleet.upgrade.node_lock: {ttl: not a number}
+  tasks:
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: settings}
+      vars: {fleet_path: influxdb, fleet_hook_always: !unsafe "{{ 6 * 7 }}"}
+    - assert: {that: [fleet_role == 'influxdb', "'*' in fleet_request.hooks.always", "'fleet_role' not in ansible_facts"]}
+    - set_fact:
+        fleet_run: {id: r, direction: upgrade}
+        fleet_planning: {plan: {nodes: [{name: a1, state: upgrade, to: "1.4.3"}]}}
+      delegate_to: localhost
+      delegate_facts: true
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: stage}
+    - assert: {that: [fleet_plan_node.to == '1.4.3', "'ttl' in fleet_outcome.reason"]}
+"""
+
+
+@pytest.mark.sample
+@pytest.mark.smoke
+@pytest.mark.parametrize("core", ["2.16", "2.19", "2.22"])
+def test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_one(tmp_path, core):
+    """How it does so differs between these versions. The lock fails on its module_defaults, after the step has set a fact."""
+    there, output = simulated.install(core, f"steps-{WORKER}"), tmp_path / "output.txt"
+    (tmp_path / "play.yml").write_text(STEP_PLAY)
+    command = there.command(str(tmp_path / "play.yml"), simulated.inventory(tmp_path, {"a1": {}}), {})
+    run = Run(there.start(command, output), output, tmp_path).wait()
+    assert run.code == 0, run.text
+    assert "rescued=1" in run.text and "fleet_plan_node" not in run.text

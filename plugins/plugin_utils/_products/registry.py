@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import CLEANUP
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Product
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role
 
@@ -31,7 +32,7 @@ PRODUCTS: tuple[Product[Any], ...] = (
 )
 """A host gets the role of the first product that is installed on it."""
 
-UTILITIES: tuple[Role[Any], ...] = (REHEARSE,)
+UTILITIES: tuple[Role[Any], ...] = (CLEANUP, REHEARSE)
 """The roles of playbooks that do not run on the engine."""
 
 BY_ROLE = {product.name: product for product in PRODUCTS}

@@ -11,13 +11,13 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import (
     detection,
-    errors,
-    inventory,
     packages,
     results,
     settings,
     waves,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import gates, inventory, sources
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps import errors
 
 PLAN: dict[str, Any] = {
     "nodes": [
@@ -143,7 +143,7 @@ def test_each_node_gets_the_package_of_its_kind() -> None:
     read = [{"item": one, "path": one["package"]["file"]} for one in packages.packages(["a"], hostvars, "influxdb")]
     assert [one["item"]["package"]["file"] for one in read] == ["x.deb", "x.rpm", "old.deb"]
     for told, name in [("machine=1:2\n", "x.deb"), ("machine=1:2\npackages=rpm\nlocked\n", "x.rpm")]:
-        found = packages.packages_of(read, hostvars["a"]["fleet_wish"], told)
+        found = sources.packages_of(read, hostvars["a"]["fleet_wish"], told)
         assert found == {"new": {"path": name}, "old": {"path": "old.deb"}}
 
 
@@ -151,9 +151,9 @@ def test_a_node_without_a_package_of_its_kind_is_named() -> None:
     hostvars = {"a": wish(package={"deb": {"file": "x.deb"}}, rollback_package={})}
     read = [{"item": one} for one in packages.packages(["a"], hostvars, "influxdb")]
     with pytest.raises(FleetError, match="fleet_package has no rpm package"):
-        packages.packages_of(read, hostvars["a"]["fleet_wish"], "machine=1:2\npackages=rpm\n")
+        sources.packages_of(read, hostvars["a"]["fleet_wish"], "machine=1:2\npackages=rpm\n")
     for some, told in [([], "machine=1:2\npackages=rpm\n"), (read, ""), (read, "This account is closed.\n")]:
-        assert packages.packages_of(some, hostvars["a"]["fleet_wish"], told) == {"new": {}, "old": {}}
+        assert sources.packages_of(some, hostvars["a"]["fleet_wish"], told) == {"new": {}, "old": {}}
 
 
 def test_a_path_that_moves_data_needs_no_package_and_finds_its_target() -> None:
@@ -242,7 +242,7 @@ def test_nodes_of_this_run_are_those_to_upgrade_verify_or_unlock(verified: bool,
     assert waves.planned(PLAN, dict.fromkeys(["a1", "a2", "b1", "c1"], facts)) == ["a1", "a2", "b1", *["c1"] * left]
     outcome = results.report_nodes(["c1"], {"c1": facts}, PLAN)[0].get("outcome", {})
     assert outcome.get("status") == (None if left else "nothing")
-    assert waves.plan_node(PLAN, "a2")["after"] == ["a1"]
+    assert gates.plan_node(PLAN, "a2")["after"] == ["a1"]
 
 
 def at_once(name: str, cluster: str, wave: int | None = 1, state: str = "upgrade") -> dict[str, Any]:
@@ -255,13 +255,13 @@ def at_once(name: str, cluster: str, wave: int | None = 1, state: str = "upgrade
 )
 def test_the_nodes_of_a_cluster_that_change_at_once_agree_on_the_first(name: str, expected: list[str]) -> None:
     nodes = [at_once("db2", "a"), at_once("db9", "b"), at_once("db1", "a"), at_once("db3", "a", None, "nothing")]
-    assert waves.turn({"nodes": [*nodes, at_once("db4", "a", 2)]}, name) == expected
+    assert gates.turn({"nodes": [*nodes, at_once("db4", "a", 2)]}, name) == expected
 
 
 def test_lagging_nodes_are_named() -> None:
     hostvars = {"db1": {"fleet_steps": ["backed up", "stopped"]}, "db2": {"fleet_steps": ["backed up"]}}
-    assert waves.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
-    assert waves.behind(["db1", "db2"], hostvars, "backed up") == []
+    assert gates.behind(["db1", "db2"], hostvars, "stopped") == ["db2"]
+    assert gates.behind(["db1", "db2"], hostvars, "backed up") == []
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.footprint import footprint
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import footprint
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import node, plan
@@ -31,7 +31,7 @@ TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
         ({"fleet_packages": {"old": {}}}, "Rebuilds"),
         ({"fleet_config": {"diff": "-x"}}, "Edits /etc/own.conf"),
         ({"influxdb_uses_snapshot": True}, "lists the data files"),
-        ({"__fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
+        ({"fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
         ({"fleet_role": "cloudant_to_new_cluster"}, "validate_doc_update"),
     ],
 )

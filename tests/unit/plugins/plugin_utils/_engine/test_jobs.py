@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import inventory, peers, settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import peers, settings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import artifacts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build

@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import arguments as influxdb_arguments
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import node as influxdb_node
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import preflight as influxdb_preflight
@@ -519,7 +520,7 @@ def test_unmeasured_downtime_is_labelled(seconds: float | None, told: str) -> No
 def test_the_comparison_says_how_much_was_compared(level: str, changes: dict[str, Any], sentence: str) -> None:
     before = {"level": level, "totals": {"values": 9, "series": 3, "databases": 1}}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": [], **changes}
-    record = influxdb_summaries.compared(before, result)
+    record = query_record(before, result)
     assert (record["sentence"], record["skipped"]) == (sentence, changes.get("not_compared", []))
     assert record["method"] == ("query" if changes.get("verified_values") else "counts")
     assert len(record["differences"]) == result["difference_count"]

@@ -8,31 +8,19 @@ import os
 import subprocess
 import sys
 from importlib import import_module
+from pathlib import Path
 
 import pytest
 from ansible.errors import AnsibleFilterError
 
-from ansible_collections.dbfleet.upgrade.plugins.filter import (
-    cloudant_db,
-    cloudant_lb,
-    cloudant_to_new_cluster,
-    fleet,
-    influxdb,
-    influxdb_legacy,
-)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import PACKAGE, dispatcher
 
-FILTERS = {
-    "cloudant_db": cloudant_db,
-    "cloudant_lb": cloudant_lb,
-    "fleet": fleet,
-    "influxdb": influxdb,
-    "influxdb_legacy": influxdb_legacy,
+PLUGINS = Path(__file__).parents[3] / "plugins"
+ALL = {
+    file.stem: import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}")
+    for file in sorted(PLUGINS.glob("filter/[a-z]*.py"))
 }
-
-ALL = {**FILTERS, "cloudant_to_new_cluster": cloudant_to_new_cluster}
-
-HOMES = {f"{PACKAGE}.{module}" for plugin in FILTERS.values() for module in plugin.FUNCTIONS}
+fleet, influxdb_legacy = ALL["fleet"], ALL["influxdb_legacy"]
 
 
 def loaded_by(*plugins: str) -> set[str]:
@@ -47,11 +35,11 @@ def loaded_by(*plugins: str) -> set[str]:
 @pytest.mark.parametrize("name", ALL)
 def test_filter_function_names_are_unique(name: str) -> None:
     functions = ALL[name].FUNCTIONS
-    names = [function for module in functions.values() for function in module]
+    names = [function.partition("=")[0] for module in functions.values() for function in module]
     assert len(names) == len(set(names))
     for module, of_module in functions.items():
         found = import_module(f"{PACKAGE}.{module}")
-        assert all(callable(getattr(found, function)) for function in of_module)
+        assert all(callable(getattr(found, function.rpartition("=")[2])) for function in of_module)
     assert list(ALL[name].FilterModule().filters()) == [name]
 
 
@@ -73,12 +61,19 @@ def test_function_error_becomes_a_filter_error() -> None:
 
 def test_loading_all_filters_is_cheap() -> None:
     """Otherwise every task that uses one filter pays for the imports of all filters, on every node."""
-    assert loaded_by(*(f"filter.{name}" for name in ALL)) == {f"{PACKAGE}._dispatch"}
+    assert loaded_by(*(f"filter.{name}" for name in ALL)) == {
+        f"{PACKAGE}._deprecated",
+        f"{PACKAGE}._deprecated.dispatch",
+    }
 
 
-def test_filter_dependencies_are_preloaded_before_the_first_node_is_inspected() -> None:
-    assert loaded_by("action.fleet_package") >= HOMES
+def test_a_renamed_function_keeps_its_released_name() -> None:
+    apply = ALL["influxdb"].FilterModule().filters()["influxdb"]
+    assert apply({"version": "1.3.9"}, "why_not", "1.4.3") == "The server reports version 1.3.9. Expected: 1.4.3."
 
 
-def test_migration_reads_no_package_and_preloads_when_querying_the_old_cluster() -> None:
-    assert loaded_by("action.couchdb_info") >= {f"{PACKAGE}.{module}" for module in cloudant_to_new_cluster.FUNCTIONS}
+def test_the_first_step_loads_what_later_steps_call_and_no_deprecated_function() -> None:
+    """Workers inherit the modules from ansible-playbook, and would otherwise compile them for every task and host."""
+    loaded = loaded_by("action.fleet_step")
+    assert {f"{PACKAGE}._plan.planner", f"{PACKAGE}._package.download", f"{PACKAGE}._report.html"} <= loaded
+    assert {name for name in loaded if "._deprecated." in name} == {f"{PACKAGE}._deprecated.facts"}

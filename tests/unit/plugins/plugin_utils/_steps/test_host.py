@@ -1,0 +1,76 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+
+def test_settings_from_the_command_line_are_typed():
+    fleet, _modules = scripted(Fleet, fleet_break_lock="false", fleet_workers="3", fleet_accept="a-b, c")
+    assert (fleet.break_lock, fleet.workers, fleet.accept) == (False, 3, ["a-b", "c"])
+
+
+def test_an_invalid_setting_is_named_without_its_value():
+    fleet, _modules = scripted(Fleet, fleet_workers="s3cr3t")
+    with pytest.raises(FleetError, match=r"^The value of fleet_workers is not valid") as error:
+        _workers = fleet.workers
+    assert "s3cr3t" not in str(error.value)
+
+
+def test_a_fact_is_seen_at_once_and_published_under_its_released_name_too():
+    fleet, _modules = scripted(Fleet, fleet_safe_state="old", fleet_standing="old")
+    fleet.safe_state = "new"
+    assert fleet.safe_state == fleet.host.hostvars["a"]["fleet_safe_state"] == "new"
+    assert fleet.host.facts == {"fleet_safe_state": "new", "fleet_standing": "new"}
+
+
+def test_a_fact_of_this_host_is_not_one_of_another():
+    fleet, _modules = scripted(Fleet, others={"b": {"fleet_ready": False}})
+    fleet.ready = True
+    assert fleet.host.hostvars["b"]["fleet_ready"] is False
+
+
+def test_reset_hides_an_earlier_run_and_initial_values_are_not_shared():
+    first, _modules = scripted(Fleet)
+    first.findings += [{"id": "x"}]
+    second, _modules = scripted(Fleet, fleet_findings=first.findings, fleet_swap={"outcome": "swapped"})
+    second.reset()
+    assert (second.findings, second.swap) == ([], {})
+
+
+def test_call_raises_the_result_of_a_failed_module_and_attempt_returns_it():
+    failure = {"failed": True, "msg": "Locked", "reason": "lock-held"}
+    fleet, _modules = scripted(Fleet, {"node_lock": failure})
+    assert fleet.host.attempt("node_lock") == failure
+    with pytest.raises(ModuleError, match=r"^Locked\.$") as error:
+        fleet.host.call("node_lock")
+    assert error.value.facts == failure
+
+
+def test_none_is_omitted_and_views_do_not_change_the_host():
+    fleet, modules = scripted(Fleet, {"m": {}})
+    fleet.host.via("bastion").dry_run.call("m", a=None, b=0)
+    fleet.host.call("m")
+    assert modules.arguments("m") == [
+        {"b": 0, "dry_run": True, "delegate": "bastion"},
+        {"dry_run": False, "delegate": None},
+    ]
+
+
+def test_a_skipped_start_is_explained():
+    fleet, _modules = scripted(Fleet)
+    with pytest.raises(FleetError, match="without --start-at-task"):
+        _plan = fleet.run.plan
+
+
+@pytest.mark.parametrize("newer_is_cached", [False, True])
+def test_the_latest_timeline_wins_wherever_it_is(newer_is_cached):
+    older, newer = [{"started": 1.0, "ended": 2.0}, {"started": 2.0, "ended": 3.0}], [{"started": 9.0, "ended": None}]
+    cached, variable = (newer, older) if newer_is_cached else (older, newer)
+    assert latest_timeline({"ansible_facts": {"fleet_timeline": cached}, "fleet_timeline": variable}) == newer
