@@ -43,9 +43,8 @@ def measure(cleanup: Cleanup) -> Facts:
     peers = cleanup_peers(host.name, hostvars, cleanup.variables["__cleanup_outside"])
     return {
         "lines": cleanup_listing(cleanup.survey, True) if host.check_mode and "removed" in cleanup.survey else [],
-        "peers": {
-            name: {**cleanup.options, "state_dir": hostvars[name].get("fleet_state_dir", shared)} for name in peers
-        },
+        "options": cleanup.options,
+        "state_dirs": {name: hostvars[name].get("fleet_state_dir", shared) for name in peers},
     }
 
 

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ansible import constants as C
-from ansible.errors import AnsibleAction, AnsibleActionFail
+from ansible.errors import AnsibleActionFail
 from ansible.plugins import action as action_plugins
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
@@ -96,8 +96,8 @@ class Executor:
         )
         try:
             return dict(handler.run(task_vars=target.variables))
-        except AnsibleAction as error:
-            return {"msg": str(error), **error.result}
+        except AnsibleActionFail as error:
+            return {"msg": str(error), **error.result, "failed": True}
         finally:
             handler.cleanup()
 

@@ -8,10 +8,12 @@
 
 - name: Check the cluster members that the limit excludes
   dbfleet.upgrade.node_cleanup:
-  module_defaults:
-    dbfleet.upgrade.node_cleanup: "{{ __cleanup_measured.peers[item] }}"
+    state_dir: "{{ __cleanup_measured.state_dirs[item] }}"
+    data_dirs: "{{ __cleanup_measured.options.data_dirs }}"
+    remove_newer_data: "{{ cleanup_remove_newer_data }}"
+    accept: "{{ __cleanup_measured.options.accept }}"
   delegate_to: "{{ item }}"
-  loop: "{{ __cleanup_measured.peers | list }}"
+  loop: "{{ __cleanup_measured.state_dirs | list }}"
   check_mode: true
   changed_when: false
   failed_when: false

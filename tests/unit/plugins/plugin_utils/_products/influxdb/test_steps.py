@@ -102,7 +102,8 @@ def test_a_change_is_marked_verified_only_if_data_and_service_are(differences, o
     comparison = {
         "level": "points",
         "method": "snapshot",
-        "before": {},
+        "before": {"values": 1},
+        "after": {"values": 1},
         "differences": differences,
         "skipped": [],
         "sentence": "s",
