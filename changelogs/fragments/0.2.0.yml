@@ -11,6 +11,7 @@ major_changes:
   - Packages - roll out and roll back a new revision of the running version.
 minor_changes:
   - Support InfluxDB 1.13 and ansible-core 2.22.
+  - The roles run fewer tasks, under new names, and need less time on the controller.
   - Packages - verify a file or URL with ``signing_key`` and ``signature``. Preflight reports pins and version locks (``package-pinned``).
   - The plan lists what the collection changes on each node (``footprint``), and estimates InfluxDB's duration and downtime (``estimate``).
   - InfluxDB verification - its cost follows files and series instead of values, and it resumes after an interruption. ``fleet_workers`` and
@@ -41,7 +42,7 @@ breaking_changes:
   - influxdb_migrate_data, influxdb_shard_space - series that 0.8 would skip need ``skip_unmigratable``, and a space that hides all data of another
     needs ``force``.
 deprecated_features:
-  - The filters are deprecated. They keep working for playbooks that call them.
+  - The filters, the entry points ``wish`` and ``ask``, and six facts are deprecated, and keep working. ``docs/usage.md`` lists the replacements.
 security_fixes:
   - A rollback undid every edit of the configuration, unit and environment files since the upgrade, which could turn authentication off.
     ``config-reverted`` names the affected InfluxDB nodes.
@@ -65,6 +66,8 @@ bugfixes:
     cluster, or because of clients' errors.
   - influxdb_legacy, cloudant_lb roles - an edit of the configuration during a change is no longer overwritten.
   - InfluxDB cluster modules - refuse to remove the last meta node, to lose the meta majority, or to rely on a replica whose files are deleted.
+  - InfluxDB modules - wait for a free query slot instead of failing at ``max-concurrent-queries``.
+  - The lock of a killed rehearsal no longer keeps ``status``, ``recover``, ``rollback`` and ``fleet`` from recognizing the node's product.
   - influxdb_transfer, influxdb_compare - wait for hinted handoff instead of reporting its values as missing.
   - cloudant_db role - users who got a password under CouchDB 3.4 or 3.5 can log in after a rollback to 3.3. Package scripts no longer change
     ``vm.args`` or bind epmd to loopback, and a rollback keeps ``local.d``.

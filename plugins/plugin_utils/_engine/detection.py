@@ -108,7 +108,8 @@ def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups:
         str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_installed(one, package)
     ]
     joining = _role_of_join(state.get("join") or {}, direction, groups)
-    roles = [lock.get("path"), _role_of_change(state), joining, *installed]
+    locker = lock.get("path") if lock.get("path") in BY_ROLE else ""  # a rehearsal locks the node too
+    roles = [locker, _role_of_change(state), joining, *installed]
     return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
 
 

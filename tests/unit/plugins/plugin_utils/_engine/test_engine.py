@@ -370,6 +370,7 @@ def test_the_role_of_a_node_is_that_of_the_run_that_died_there_or_of_what_is_ins
     assert identified("cloudant_db", "cloudant_lb") == "cloudant_db"
     assert identified(lock={"path": "cloudant_db"}) == "cloudant_db"
     assert identified("cloudant_lb", lock={"path": None}) == "cloudant_lb"
+    assert identified("cloudant_lb", lock={"path": "influxdb_rehearse"}) == "cloudant_lb"
     assert identified() == ""
 
 
