@@ -112,7 +112,7 @@ def test_a_package_from_the_repositories_of_the_node(fleet: Callable[..., Fleet]
 
     one.sh("influx1", f"server={lab('serve')}" + REPOSITORY)
     before = one.effects("influx1")
-    rehearsal = one.run("--check", "--diff", fleet_package=wanted)
+    rehearsal = one.run("--check", "--diff", fleet_package=wanted, influxdb_config_method="merge")
     assert rehearsal.code == 0, rehearsal.text
     assert "+  # max-body-size = 25000000" in rehearsal.text
     assert one.effects("influx1") == before
