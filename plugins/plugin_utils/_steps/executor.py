@@ -56,7 +56,13 @@ class Executor:
         if delegate:
             task.delegate_to, task.become = delegate, False
             target = self._delegates[delegate] = self._delegates.get(delegate) or self._connect(task)
-        result = self._run_action(task, target)
+        # With -vvv, SSH would show the content of a file, which may be a configuration with secrets.
+        was_hidden = target.play_context.no_log
+        target.play_context.no_log = was_hidden or module.endswith(".slurp")
+        try:
+            result = self._run_action(task, target)
+        finally:
+            target.play_context.no_log = was_hidden
         if task.delegate_to:
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
         self._collect(result, dry_run)

@@ -19,6 +19,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 from .errors import ModuleError
 
+MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
+"""The only facts that a module's result can set. A step's facts outrank the inventory, and a node must not choose them."""
+
 
 class Modules(Protocol):
     """What a host needs of executor.Executor."""
@@ -113,7 +116,8 @@ class Host:
         given = {name: value for name, value in arguments.items() if value is not None}
         name = module if "." in module else f"dbfleet.upgrade.{module}"
         result = self._modules.run(name, plain(given), self._dry_run, self._delegate)
-        if facts := result.pop("ansible_facts", None):
+        returned = result.get("ansible_facts", {})
+        if facts := {key: returned.pop(key) for key in MODULE_FACTS if key in returned}:
             self.set(**facts)
         return result
 

@@ -30,7 +30,8 @@ def text(value: Any) -> str:
 
 
 def flag(value: Any) -> bool:
-    return bool(boolean(value, strict=False))
+    """Anything but a boolean is an error, so that a typing mistake cannot turn off a check."""
+    return bool(boolean(value))
 
 
 def raw(value: Any) -> Any:

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Installation,
@@ -16,7 +18,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
     package_footprint,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag
 
 from .scope import InfluxDB
 from .steps import detection, preflight, rollback, service, stage, trial, upgrade
@@ -30,7 +31,7 @@ def storage_footprint(facts: Facts, node: Facts, shards: Facts, guard: str) -> I
         (node.get("settings") or {}).get("index_version"),
         *(one.get("index") for one in shards.get("shards", ())),
     }
-    if "tsi1" in indexes and crosses(facts, COMPACTS_SINCE)[1] and flag(facts.get(guard, True)):
+    if "tsi1" in indexes and crosses(facts, COMPACTS_SINCE)[1] and boolean(facts.get(guard, True), strict=False):
         name = node["service"]["name"]
         yield f"Installs /etc/default/{name}.dbfleet, loaded by the drop-in dbfleet-series.conf or by a line in /etc/default/{name}"
     yield "A rollback can move files to DATA_DIR.dbfleet-aside"

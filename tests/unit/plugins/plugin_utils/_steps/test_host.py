@@ -74,3 +74,15 @@ def test_the_latest_timeline_wins_wherever_it_is(newer_is_cached):
     older, newer = [{"started": 1.0, "ended": 2.0}, {"started": 2.0, "ended": 3.0}], [{"started": 9.0, "ended": None}]
     cached, variable = (newer, older) if newer_is_cached else (older, newer)
     assert latest_timeline({"ansible_facts": {"fleet_timeline": cached}, "fleet_timeline": variable}) == newer
+
+
+def test_a_flag_that_is_not_a_boolean_is_an_error():
+    fleet, _modules = scripted(Fleet, fleet_break_lock="ture")
+    with pytest.raises(FleetError, match="fleet_break_lock is not valid"):
+        _breaks = fleet.break_lock
+
+
+def test_a_module_cannot_set_arbitrary_facts():
+    fleet, _modules = scripted(Fleet, {"m": {"ansible_facts": {"ansible_connection": "local", "fleet_timeline": []}}})
+    assert fleet.host.call("m") == {"ansible_facts": {"ansible_connection": "local"}}
+    assert fleet.host.facts == {"fleet_timeline": []}
