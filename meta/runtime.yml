@@ -13,6 +13,7 @@ plugin_routing:
     cloudant_maintenance: {action_plugin: dbfleet.upgrade.api}
     cloudant_node_info: {action_plugin: dbfleet.upgrade.api}
     cloudant_security_sync: {action_plugin: dbfleet.upgrade.api}
+    couchdb_info: {action_plugin: dbfleet.upgrade.api}
     couchdb_metadata: {action_plugin: dbfleet.upgrade.api}
     couchdb_security: {action_plugin: dbfleet.upgrade.api}
     haproxy_info: {action_plugin: dbfleet.upgrade.api}

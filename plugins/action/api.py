@@ -18,6 +18,7 @@ NAMES = (
     "cloudant_maintenance",
     "cloudant_node_info",
     "cloudant_security_sync",
+    "couchdb_info",
     "couchdb_metadata",
     "couchdb_security",
     "haproxy_info",

@@ -118,13 +118,17 @@ def test_a_killed_controller(move: Move, name: str, earlier: int) -> None:
     assert move.jobs() == []
 
 
+@pytest.mark.sample
+@pytest.mark.smoke
 def test_rejected_documents_are_reported_and_copied_once_accepted(move: Move) -> None:
     move.new.put("accounts")
     guard = move.new.put("accounts", "_design/guard", body={"validate_doc_update": FORBIDS})
+    source = move.revisions(move.old, "accounts")
     run = move.run(fleet_accept=["documents-there"])
     assert (run.code, run.statuses()) == (2, {OLD: "failed"})
     reason = run.nodes[OLD]["outcome"]["reason"]
     assert "accounts: " in reason and "not in the new cluster" in reason and "metrics/east" not in reason
+    assert move.revisions(move.old, "accounts") == source
     move.new.put("accounts", "_design/guard", body={"_rev": guard["rev"]})
     run = move.run(fleet_accept=["documents-there"], **OFF)
     assert (run.code, run.statuses()) == (0, {OLD: "waiting"})

@@ -65,7 +65,7 @@ class Migration:
         old, new = (self.query(side, patterns.split()) for side in self.sides)
         urls = [hosts.url(side) for side in self.sides.values()]
         request = {"patterns": patterns.split(), "urls": urls, "finish": step == "finish", "accept": accept}
-        scene = batch.scene(state.load(self.stored), old, new, request)
+        scene = batch.plan_batch(state.load(self.stored), old, new, request)
         found = findings.preflight(scene, old, new, [{"problems": []}] * 2)
         messages = {one["id"]: f"{one['message']}. {one['remedy']}" for one in found}
         if any(
@@ -103,7 +103,7 @@ class Migration:
     def _compare(self, scene: Json) -> Json:
         arguments = {"wait": 0, "target_since": batch.target_since(scene), "may_fail": True}
         first = self.call("compare", databases=scene["pending"], **arguments)
-        lacking = results.lacking(first)
+        lacking = results.incomplete(first)
         self.call("replication", databases=lacking, state="completed", since_seq="0", in_use=scene["in_use"])
         return {
             "databases": first["databases"] | self.call("compare", databases=lacking, **arguments)["databases"],

@@ -1,40 +1,23 @@
 ---
-- name: Compare the pending databases
-  ansible.builtin.include_tasks: compare_databases.yml
-
-- name: Copy missing documents
-  ansible.builtin.include_tasks: recopy.yml
-  when: __cloudant_to_new_cluster_comparison | dbfleet.upgrade.cloudant_to_new_cluster('lacking') | length > 0
-
-- name: Assess the comparison
-  ansible.builtin.set_fact:
-    cloudant_to_new_cluster_scene: "{{ cloudant_to_new_cluster_scene
-      | dbfleet.upgrade.cloudant_to_new_cluster('assess', __cloudant_to_new_cluster_comparison, fleet_accept | dbfleet.upgrade.fleet('as_list')) }}"
-
-- name: Record the verified databases
-  ansible.builtin.include_tasks: save_state.yml
-
-- name: Check the old cluster for changes during the run
-  ansible.builtin.include_tasks: query.yml
+- name: Compare the databases
+  dbfleet.upgrade.couchdb_compare:
+    source: "{{ cloudant_to_new_cluster_old }}"
+    target: "{{ cloudant_to_new_cluster_new }}"
+    databases: "{{ cloudant_to_new_cluster_scene.pending }}"
+    views: true
+    functions: true
+    sample: "{{ cloudant_to_new_cluster_sample }}"
+    target_since: "{{ cloudant_to_new_cluster_target_since }}"
+    work_dir: "{{ cloudant_to_new_cluster_work_dir or omit }}"
+  register: __cloudant_to_new_cluster_comparison
+  failed_when: __cloudant_to_new_cluster_comparison.databases is not defined
+  delegate_to: "{{ cloudant_db_delegate }}"
+  become: false
   vars:
-    __cloudant_to_new_cluster_state: "{{ cloudant_to_new_cluster_scene.state }}"
-    __cloudant_to_new_cluster_detailed: [source]
+    ansible_become: false
 
-- name: Apply the verdict
-  vars:
-    __cloudant_to_new_cluster_verdict: "{{ cloudant_to_new_cluster_scene | dbfleet.upgrade.cloudant_to_new_cluster('verdict',
-      __cloudant_to_new_cluster_source, __cloudant_to_new_cluster_target, fleet_accept | dbfleet.upgrade.fleet('as_list')) }}"
-  block:
-    - name: Record the comparison
-      ansible.builtin.set_fact:
-        fleet_fingerprint: "{{ __cloudant_to_new_cluster_verdict.record }}"
-        fleet_phase_detail: "{{ __cloudant_to_new_cluster_verdict.detail }}"
-        fleet_waiting: "{{ '' if cloudant_to_new_cluster_scene.finish or __cloudant_to_new_cluster_verdict.objection else __cloudant_to_new_cluster_next }}"
-      vars:
-        __cloudant_to_new_cluster_next: >-
-          {{ __cloudant_to_new_cluster_verdict.headline }}. Point the applications to it, then run again with -e cloudant_to_new_cluster_finish=true
+- name: Copy missing documents, and record the verified databases
+  dbfleet.upgrade.fleet_step: {step: cloudant_to_new_cluster.assess_comparison}
 
-    - name: Fail if the clusters differ or were not fully compared
-      ansible.builtin.fail:
-        msg: "{{ __cloudant_to_new_cluster_verdict.objection }}"
-      when: __cloudant_to_new_cluster_verdict.objection | length > 0
+- name: Fail if the clusters differ or were not fully compared
+  dbfleet.upgrade.fleet_step: {step: cloudant_to_new_cluster.require_verified}

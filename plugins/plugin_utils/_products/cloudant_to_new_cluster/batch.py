@@ -29,7 +29,7 @@ def select(old: Facts, patterns: Sequence[str]) -> tuple[list[str], list[str]]:
     return sorted(names - internal, key=lambda name: (sizes[name], name)), sorted(internal)
 
 
-def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, Any]:
+def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, Any]:
     """Return what a run has to do.
 
     old and new are results of couchdb_info, failed or not. request has patterns, the urls of both clusters, finish and accept.
@@ -42,7 +42,7 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
     unselected = sorted(set(select(old, ["*"])[0]) - set(databases))
     jobs = _jobs(new, sources)
     targets = new.get("details") or {}
-    entries, lost = _surviving(state["databases"], databases, targets)
+    entries, lost = _current_entries(state["databases"], databases, targets)
     entries = {**{name: {} for name in jobs}, **entries}
     occupied = [name for name in databases if name not in entries and name in targets and not targets[name]["empty"]]
     entries = {**{name: {} for name in databases}, **{name: {"merged": True} for name in occupied}, **entries}
@@ -55,7 +55,7 @@ def scene(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, An
     pending = [
         name
         for name in databases
-        if name in modified or name in lost or not _holds(entries[name], targets.get(name), engines, accept)
+        if name in modified or name in lost or not _is_still_verified(entries[name], targets.get(name), engines, accept)
     ]
     deleted = sorted(
         name
@@ -96,7 +96,7 @@ def _jobs(new: Facts, sources: Sequence[str]) -> list[str]:
     return [words[-1] for words in parts if any(words == ["dbfleet", url, words[-1], words[-1]] for url in sources)]
 
 
-def _surviving(stored: Facts, databases: Sequence[str], targets: Facts) -> tuple[dict[str, Any], set[str]]:
+def _current_entries(stored: Facts, databases: Sequence[str], targets: Facts) -> tuple[dict[str, Any], set[str]]:
     """Return the entries without those whose target was deleted or recreated, and the finished databases that lost data there."""
     entries, lost = dict(stored), set()
     for name in set(databases) & set(stored):
@@ -110,7 +110,7 @@ def _surviving(stored: Facts, databases: Sequence[str], targets: Facts) -> tuple
     return entries, lost
 
 
-def _holds(entry: Facts, target: Facts | None, engines: int, accept: Sequence[str]) -> bool:
+def _is_still_verified(entry: Facts, target: Facts | None, engines: int, accept: Sequence[str]) -> bool:
     """Return whether the verification of an unchanged source still holds. A finished target belongs to the applications."""
     if "marks" not in entry:
         return False

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight findings of a migration. old and new are results of couchdb_info; batch comes from batch.scene."""
+"""Preflight findings of a migration. old and new are results of couchdb_info; batch comes from batch.plan_batch."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
@@ -39,7 +39,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     """Return the findings about both clusters. members are their results of cloudant_cluster_info."""
     sides = {"old": old, "new": new}
     unreachable = [_unreachable(name, info, batch["moved"]) for name, info in sides.items() if "version" not in info]
-    exempted = _named(
+    exempted = _finding_for(
         "validation-exempted",
         "warning",
         new.get("exempted", ()),
@@ -67,7 +67,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     ]
 
 
-def _named(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
+def _finding_for(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
     return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy)] if names else []
 
 
@@ -76,7 +76,7 @@ def _unreachable(name: str, info: Facts, moved: bool) -> Finding:
     return finding(
         "old-cluster-unreachable" if name == "old" else "new-cluster-unreachable",
         "warning" if moved else "error",
-        f"The {name} cluster cannot be queried: {str(info.get('msg') or 'it has no hosts').partition('. What to do: ')[0]}",
+        f"The {name} cluster cannot be queried: {split_remedy(info.get('msg') or 'it has no hosts')[0]}",
         f"check the group {group}, and {group}_host, {group}_port, {group}_admin_user and {group}_admin_password",
     )
 
@@ -111,35 +111,35 @@ def _selection(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
     if REPLICATOR not in new["databases"]:
         remedy = 'finish its setup: POST /_cluster_setup with {"action": "finish_cluster"}'
         yield finding("replicator-none", "error", "The new cluster has no _replicator database", remedy)
-    yield from _named(
+    yield from _finding_for(
         "databases-left",
         "info",
         batch["internal"],
         "Skipped as internal databases of Cloudant Local",
         "if they are yours, list their exact names in cloudant_to_new_cluster_databases",
     )
-    yield from _named(
+    yield from _finding_for(
         OCCUPIED,
         "blocker",
         batch["occupied"],
         "The new cluster already has its own documents in",
         f"delete these databases there, or add {OCCUPIED} to fleet_accept to merge them",
     )
-    yield from _named(
+    yield from _finding_for(
         "replications-own",
         "info",
         [name for name in old["replications"] if not name.startswith("dbfleet ")],
         "These replications stay in the old cluster",
         "after the switch, move their documents to the new cluster",
     )
-    yield from _named(
+    yield from _finding_for(
         "replications-twice",
         "warning",
         [name for name in old["replications"] if name in new["replications"] and not name.startswith("dbfleet ")],
         "Both clusters have these replications, and run them",
         "delete them in one cluster; an earlier version of this collection copied databases named */_replicator",
     )
-    yield from _named(
+    yield from _finding_for(
         "replicators-left",
         "warning",
         sorted(name for name in old["databases"] if is_replicator(name) and name != REPLICATOR),
@@ -153,21 +153,21 @@ def _history(batch: Facts) -> Iterator[Finding]:
         f"{name} ({', '.join(sorted({ASPECTS.get(key, key) for key in keys}))})"
         for name, keys in batch["modified"].items()
     ]
-    yield from _named(
+    yield from _finding_for(
         "source-changed",
         "warning",
         modified,
         "Changed in the old cluster since the last verification",
         "they are copied and compared again; if the applications have switched, find what still writes there",
     )
-    yield from _named(
+    yield from _finding_for(
         "target-changed",
         "blocker",
         batch["lost"],
         "Deleted, recreated or purged in the new cluster after the migration finished",
         "leave them out of cloudant_to_new_cluster_databases, or add target-changed to fleet_accept to copy them again",
     )
-    yield from _named(
+    yield from _finding_for(
         "database-deleted",
         "warning",
         batch["deleted"],
@@ -180,7 +180,7 @@ def _compatibility(batch: Facts, old: Facts, new: Facts) -> Iterator[Finding]:
     marks = {name: old["details"][name]["mark"] for name in batch["pending"]}
     existing = {name: one["mark"]["properties"]["partitioned"] for name, one in new["details"].items()}
     wanted = {name: mark["properties"]["partitioned"] for name, mark in marks.items()}
-    yield from _named(
+    yield from _finding_for(
         "partitioning-differs",
         "error",
         [name for name, value in wanted.items() if value != existing.get(name, value and _version(new) >= (3, 0))],
@@ -227,14 +227,14 @@ def access_findings(batch: Facts, old: Facts, new: Facts) -> list[Finding]:
     ignored = [name for name in sorted(active) if old["details"].get(name, {}).get("cloudant_security")]
     return [
         *(_wider_access(old.get("service", {}), new.get("service", {})) if active else []),
-        *_named(
+        *_finding_for(
             "password-hashes",
             "blocker",
             locked_out,
             "The new cluster cannot check the passwords of",
             "change the new cluster's version or limits, or add password-hashes to fleet_accept and reset these passwords there",
         ),
-        *_named(
+        *_finding_for(
             "security-cloudant",
             "blocker",
             ignored if (old["product"], new["product"]) == ("cloudant", "couchdb") else [],

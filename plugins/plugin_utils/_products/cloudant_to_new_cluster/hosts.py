@@ -34,6 +34,11 @@ def new_server(hosts: Sequence[str], hostvars: Facts) -> dict[str, Any]:
     }
 
 
+def client_options(server: Facts) -> Facts:
+    """Return the options of a module that queries one cluster."""
+    return {**server, "ca_path": server.get("ca_path") or None}
+
+
 def nodes(hosts: Sequence[str], hostvars: Facts, prefix: str) -> list[dict[str, Any]]:
     """Return each host's address and port, from its variables with this prefix."""
     found = {host: _variables(host, hostvars) for host in hosts}
@@ -43,7 +48,7 @@ def nodes(hosts: Sequence[str], hostvars: Facts, prefix: str) -> list[dict[str, 
     ]
 
 
-def mates(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
+def cluster_hosts(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
     """Return a host followed by the others with the same fleet_cluster, which can be unset."""
     cluster = hostvars[name].get("fleet_cluster")
     return [name, *(host for host in hosts if host != name and hostvars[host].get("fleet_cluster") == cluster)]

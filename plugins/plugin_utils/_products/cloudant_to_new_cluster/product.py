@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Product,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Product
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from .scope import Migration
+from .steps import inspection, replication, verification
 
 
 def footprint(_facts: Facts) -> Iterator[str]:
@@ -23,7 +23,21 @@ def footprint(_facts: Facts) -> Iterator[str]:
 
 PRODUCT = Product(
     name="cloudant_to_new_cluster",
-    scope=ProductScope,
-    steps=(),
+    scope=Migration,
+    steps=(
+        inspection.detect,
+        inspection.preflight,
+        inspection.check_disk_space,
+        inspection.verify,
+        replication.begin_batch,
+        replication.replicate_smallest,
+        replication.require_no_rejections,
+        replication.copy_metadata,
+        replication.build_views,
+        replication.require_no_writes,
+        verification.assess_comparison,
+        verification.require_verified,
+        verification.finish_batch,
+    ),
     footprint=footprint,
 )

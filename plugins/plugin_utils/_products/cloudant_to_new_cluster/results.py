@@ -32,12 +32,12 @@ def changed(result: Facts) -> list[str]:
     return sorted(name for name, one in result["databases"].items() if one["changed"])
 
 
-def refused(result: Facts) -> list[str]:
+def rejected(result: Facts) -> list[str]:
     """Return the databases in which the new cluster rejected documents."""
     return sorted(name for name, one in result["databases"].items() if one["doc_write_failures"])
 
 
-def lacking(result: Facts) -> list[str]:
+def incomplete(result: Facts) -> list[str]:
     """Return the databases in which couchdb_compare found missing documents or revisions."""
     counts = {name: one.get("differences", {}) for name, one in result["databases"].items()}
     return sorted(name for name, found in counts.items() if found.get("missing") or found.get("revisions"))
@@ -45,11 +45,11 @@ def lacking(result: Facts) -> list[str]:
 
 def losses(result: Facts) -> list[str]:
     """Describe what is missing, according to couchdb_compare."""
-    found = (Assessment(name, result["databases"][name], {}, False, False) for name in lacking(result))
+    found = (Assessment(name, result["databases"][name], {}, False, False) for name in incomplete(result))
     return _first([text for one in found for text in one.problems[LOSS]], IN_MESSAGE)
 
 
-def copied(batch: Facts, jobs: Facts, views: Facts) -> str:
+def copy_summary(batch: Facts, jobs: Facts, views: Facts) -> str:
     """Describe a copy phase. views is the new cluster's result of couchdb_views."""
     failed = [f"{name}/{design}" for name, one in sorted(views["databases"].items()) for design in one["failures"]]
     text = f"{plural(len(batch['databases']), 'database')} copied, {len(changed(jobs))} with changes"

@@ -64,12 +64,12 @@ def changes(entry: Facts, side: str, details: Facts | None) -> set[str]:
     return found | {"seq"} if details["written"] else found
 
 
-def finished(scene: Facts) -> dict[str, Any]:
+def finished(batch: Facts) -> dict[str, Any]:
     """Return the state after the selected batch is finished."""
-    state = scene["state"]
-    done = {name: {**state["databases"][name], "finished": True} for name in (*scene["databases"], *scene["deleted"])}
+    state = batch["state"]
+    done = {name: {**state["databases"][name], "finished": True} for name in (*batch["databases"], *batch["deleted"])}
     return {
         **state,
         "databases": {**state["databases"], **done},
-        "patterns": sorted({*state["patterns"], *scene["patterns"]}),
+        "patterns": sorted({*state["patterns"], *batch["patterns"]}),
     }

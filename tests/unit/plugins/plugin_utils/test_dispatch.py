@@ -80,5 +80,6 @@ def test_filter_dependencies_are_preloaded_before_the_first_node_is_inspected() 
     assert loaded_by("action.fleet_package") >= HOMES
 
 
-def test_migration_reads_no_package_and_preloads_when_querying_the_old_cluster() -> None:
-    assert loaded_by("action.couchdb_info") >= {f"{PACKAGE}.{module}" for module in cloudant_to_new_cluster.FUNCTIONS}
+def test_the_migration_is_preloaded_with_the_steps() -> None:
+    current = {f"{PACKAGE}.{module}" for module in cloudant_to_new_cluster.FUNCTIONS if "_deprecated" not in module}
+    assert loaded_by("action.fleet_step") >= current

@@ -12,9 +12,9 @@ from ansible_collections.dbfleet.upgrade.plugins.filter.cloudant_to_new_cluster 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, effective
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
     batch,
-    deprecated,
     disk,
     findings,
     hosts,
@@ -38,7 +38,7 @@ def info(*names, version="3.3.1", local=0, **members):
 
 def scene(old, new, stored=(), patterns=("*",)):
     request = {"patterns": patterns, "urls": ["http://old", "http://new"], "finish": False, "accept": []}
-    return batch.scene(state.load(dict(stored)), old, new, request)
+    return batch.plan_batch(state.load(dict(stored)), old, new, request)
 
 
 def test_hosts_need_no_facts():
@@ -49,7 +49,7 @@ def test_hosts_need_no_facts():
     }
     assert hosts.url(hosts.new_server(["a"], hostvars)) == "http://10.0.0.1:5984"
     assert hosts.nodes(["b"], hostvars, "cloudant_new") == [{"host": "b", "port": 1}]
-    assert hosts.mates("b", hostvars, list(hostvars)) == ["b", "a"]
+    assert hosts.cluster_hosts("b", hostvars, list(hostvars)) == ["b", "a"]
     with pytest.raises(FleetError, match="typo is not in the inventory"):
         hosts.new_server(["typo"], hostvars)
 

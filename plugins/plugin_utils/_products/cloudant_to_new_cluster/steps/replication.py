@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps that copy databases, and the module calls that the comparison shares with them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
+
+from .. import results
+from ..batch import baselines
+from ..hosts import client_options
+from ..scope import Migration
+
+JOBS = "__cloudant_to_new_cluster_jobs"
+"""The registered result of couchdb_replication in copy.yml."""
+
+
+def replication_options(db: Migration) -> Facts:
+    return {**db.pair, "state": "completed", "in_use": db.batch["in_use"], "parallel": db.parallel, "limit": db.limit}
+
+
+def compare(db: Migration, names: Sequence[str], with_views: bool) -> Result:
+    """Return the result of couchdb_compare. The caller assesses the databases that failed."""
+    result = db.api_client.attempt(
+        "couchdb_compare",
+        **db.pair,
+        databases=names,
+        views=with_views,
+        functions=with_views,
+        sample=db.sample,
+        target_since=db.target_since,
+        work_dir=db.work_dir or None,
+    )
+    if "databases" not in result:
+        raise ModuleError(result)
+    return result
+
+
+def remove_exemptions(db: Migration, names: Sequence[str]) -> None:
+    """End the replications of an interrupted run. Their databases can belong to another batch, and be in use."""
+    if names:
+        db.api_client.call("couchdb_replication", **db.pair, databases=names, in_use=names, state="absent")
+
+
+def begin_batch(db: Migration) -> None:
+    db.host.write_json(db.state_file, db.batch["state"])
+    remove_exemptions(db, db.batch["exempted"])
+
+
+def replicate_smallest(db: Migration) -> None:
+    """Show that the new cluster reaches the old one and has the necessary rights."""
+    pending = db.batch["pending"]
+    db.api_client.call("couchdb_replication", **replication_options(db), databases=pending[:1])
+    db.fleet.staged_detail = f"databases to copy: {len(pending)} of {len(db.batch['databases'])}"
+
+
+def require_no_rejections(db: Migration) -> None:
+    """Compare the databases with rejections: the replicator's count can include documents that have arrived since."""
+    names = results.rejected(db.variables[JOBS])
+    if names and (losses := results.losses(compare(db, names, with_views=False))):
+        raise FleetError(
+            f"The new cluster rejected documents. {'; '.join(losses)}. What to do: find the reason in its log."
+            f" Usual causes are size limits (max_document_size is {db.new_info['max_document_size']}), its own"
+            " validate_doc_update functions, and design documents that its JavaScript engine cannot compile."
+            " Fix the new cluster or the documents in the old one, and run again."
+        )
+
+
+def copy_metadata(db: Migration) -> None:
+    """A verified database is updated only right before a comparison, which renews its baseline."""
+    verified = baselines(db.batch)
+    names = [name for name in db.batch["pending"] if db.writes_stopped or name not in verified]
+    db.api_client.call("couchdb_metadata", **db.pair, databases=names, baselines=verified)
+
+
+def build_views(db: Migration) -> None:
+    """The comparison queries both sides, and should not spend the downtime waiting for an index."""
+    old, new = (
+        db.api_client.attempt("couchdb_views", **client_options(server), databases=db.batch["pending"], limit=db.limit)
+        for server in db.pair.values()
+    )
+    for result in (old, new):
+        if result.get("failed"):
+            raise ModuleError(result)
+    db.fleet.phase_detail = results.copy_summary(db.batch, db.variables[JOBS], new)
+
+
+def require_no_writes(db: Migration) -> None:
+    """End the run here until the user has stopped the writes, and then check that they have stopped."""
+    pending = db.batch["pending"]
+    if pending and not db.writes_stopped:
+        db.fleet.waiting = (
+            "Stop writes to these databases in the old cluster, then run again with"
+            " -e cloudant_to_new_cluster_writes_are_off=true. Until then, each run copies the latest changes"
+        )
+    elif pending:
+        db.host.via("localhost").call("ansible.builtin.wait_for", timeout=db.watch)
+        jobs = db.api_client.dry_run.call("couchdb_replication", **replication_options(db), databases=pending)
+        if written := results.changed(jobs):
+            raise FleetError(
+                f"A client still writes to the old cluster, to {some(written)}. What to do: stop the client or the"
+                " replication into the old cluster, and run again to copy its writes."
+            )

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps after the comparison: its assessment, the verdict, and the end of a batch."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+
+from .. import results, state
+from ..scope import Migration
+from .replication import compare, replication_options
+
+
+def assess_comparison(db: Migration) -> None:
+    """Copy and compare incomplete databases again, and record the verified ones."""
+    comparison = db.variables["__cloudant_to_new_cluster_comparison"]
+    if names := results.incomplete(comparison):
+        # A replication never returns to a document before its checkpoint, such as one that was purged in the new cluster.
+        db.api_client.call("couchdb_replication", **replication_options(db), databases=names, since_seq="0")
+        repeated = compare(db, names, with_views=True)
+        comparison = {"databases": {**comparison["databases"], **repeated["databases"]}, "recopied": names}
+    db.batch = results.assess(db.batch, comparison, db.fleet.accept)
+    db.host.write_json(db.state_file, db.batch["state"])
+
+
+def require_verified(db: Migration) -> None:
+    """Query the old cluster for changes during the run, and apply the verdict."""
+    fleet, batch = db.fleet, db.batch
+    old, new = db.query("source", batch["state"], db.databases), db.query("target", batch["state"])
+    verdict = results.verdict(batch, old, new, fleet.accept)
+    fleet.fingerprint, fleet.phase_detail = verdict["record"], verdict["detail"]
+    fail_on(verdict["objection"])
+    if not batch["finish"]:
+        fleet.waiting = (
+            f"{verdict['headline']}. Point the applications to it, then run again with"
+            " -e cloudant_to_new_cluster_finish=true"
+        )
+
+
+def finish_batch(db: Migration) -> None:
+    """If the run is interrupted after this, the next one finds the remaining replication documents and removes them."""
+    fail_on(objection(db.fleet.fingerprint))
+    db.host.write_json(db.state_file, state.finished(db.batch))
+    db.fleet.phase_detail = "replication documents removed; the old cluster keeps its data"
