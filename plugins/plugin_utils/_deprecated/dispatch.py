@@ -10,9 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
 from typing import Any
 
-from ansible import context
 from ansible.errors import AnsibleFilterError
-from ansible.plugins.loader import filter_loader, test_loader
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
@@ -38,16 +36,3 @@ def dispatcher(modules: Mapping[str, Sequence[str]]) -> Callable[..., Any]:
             raise AnsibleFilterError(str(error)) from error
 
     return apply
-
-
-def load(*filters: Mapping[str, Sequence[str]]) -> None:
-    """Import the modules of these filters into the ansible-playbook process.
-
-    Task workers are forked from it, and would otherwise compile the modules again for every task and host.
-    """
-    for module in {module for modules in filters for module in modules}:
-        import_module(f"{PACKAGE}.{module}")
-    # In a playbook run, looking up one filter or test loads the others of its collection too.
-    if context.CLIARGS:
-        filter_loader.get("dbfleet.upgrade.fleet")
-        test_loader.get("skipped")
