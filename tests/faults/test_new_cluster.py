@@ -155,9 +155,10 @@ def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
 @pytest.mark.parametrize("playbook", ["", "recover"])
 def test_another_batch_or_recover_removes_the_exemption_of_a_killed_run(move: Move, playbook: str) -> None:
     move.old.put("accounts", "_design", "guard", body={"validate_doc_update": FORBIDS})
-    move.set(NEW, "replicator", "startup_jitter", "600000")
+    move.set(NEW, "replicator", "startup_jitter", "600000000")
     killed = move.start(cloudant_to_new_cluster_databases="accounts")
-    wait_until("the replication is scheduled", move.jobs)
+    # A job draws its delay, up to startup_jitter, when its process starts, which is later than its document appears.
+    wait_until("the job has a process", lambda: any(job["pid"] for job in move.new.get("_scheduler", "jobs")["jobs"]))
     killed.kill()
     assert "dbfleet" in move.new.get("accounts", "_design", "guard")["validate_doc_update"]
     move.set(NEW, "replicator", "startup_jitter", "1")
