@@ -1,26 +1,32 @@
 ---
-- name: Read the progress, and prepare the server's configuration
-  ansible.builtin.import_tasks: join_carry.yml
-
-- name: Record whether there is a join to roll back
-  ansible.builtin.set_fact:
-    fleet_untouched: "{{ not influxdb_to_enterprise_join }}"
-
-# After an unfinished join, the server is compared with its own baseline.
-- name: Record the data node's service
-  ansible.builtin.include_tasks: join_service.yml
-  vars:
-    influxdb_to_enterprise_service:
-      state: recorded
-      runs: data_node
-      config: "{{ __influxdb_to_enterprise_progress.config | default(none) }}"
-      announced: "{{ __influxdb_to_enterprise_progress.announced }}"
-  when: influxdb_to_enterprise_join.phase | default('') == 'joined'
+- name: Prepare the server's configuration, and record the data node's service
+  dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.prepare_rollback}
 
 - name: Leave the cluster
-  ansible.builtin.include_tasks: join_leave.yml
   when: influxdb_to_enterprise_join.phase | default('') in ['started', 'joined', 'leaving']
+  block:
+    - name: Require a response from the meta nodes
+      dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.require_quorum}
+
+    - name: Remove the data node, or keep it in service
+      block:
+        - name: Require that the other nodes have every value
+          dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.compare_replicas}
+
+        - name: Stop the data node and remove it from the cluster
+          dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.remove_data_node}
+      rescue:
+        - name: Keep the data node in service, and report the refused removal
+          dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.keep_data_node}
 
 - name: Restore and verify the OSS server
-  ansible.builtin.include_tasks: join_restore.yml
   when: not fleet_untouched
+  block:
+    - name: Restore the OSS package, configuration and directories
+      dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.restore_server}
+
+    - name: Compare the restored files with what the server returns
+      dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.verify_restored_data}
+
+    - name: Compare the server's service with the baseline, and complete the rollback
+      dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.verify_restored_service}

@@ -11,10 +11,7 @@ from collections.abc import Sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Finding,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
 from ..influxdb import estimates
@@ -22,13 +19,10 @@ from ..influxdb.checks import BACKUP_KINDS
 from ..influxdb_enterprise.checks import of_cluster, refused
 from ..influxdb_enterprise.node import DATA
 from . import service
-from .migration import (
-    Migration,
-    databases,
-)
+from .migration import Migration, databases
 
 
-def against_the_move(
+def migration_findings(
     move: Migration,
     cluster: Facts,
     dry_run: Facts,

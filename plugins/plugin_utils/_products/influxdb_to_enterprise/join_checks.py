@@ -140,8 +140,8 @@ def resume_findings(findings: Sequence[Finding], join: Facts, move: Migration, r
     if join["phase"] not in (record.REPLACING, record.STARTED):
         message = "A rollback of the join is unfinished"
         return [finding("join-unfinished", "error", message, "run dbfleet.upgrade.recover")]
-    kept = [one for one in findings if not one["id"].startswith("shard-cop")]
-    return _damaged(join) or [*kept, *data_findings(move, join["metadata"], replication, [])]
+    remaining = [one for one in findings if not one["id"].startswith("shard-cop")]
+    return _damaged(join) or [*remaining, *data_findings(move, join["metadata"], replication, [])]
 
 
 def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:

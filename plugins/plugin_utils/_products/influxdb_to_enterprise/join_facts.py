@@ -44,9 +44,9 @@ def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence
     }
 
 
-def join_changes(kept: Recovery, join: Facts) -> Recovery:
-    """Return fleet_kept: the change that recover (unfinished) or rollback (last) undoes."""
-    changes: Recovery = {**kept, "unfinished": None, "last": None}
+def join_changes(recovery: Recovery, join: Facts) -> Recovery:
+    """Return fleet_recovery: the change that recover (unfinished) or rollback (last) undoes."""
+    changes: Recovery = {**recovery, "unfinished": None, "last": None}
     if join:
         change: Change = {"id": join["id"], "source": join["context"]["source"], "target": join["context"]["target"]}
         changes["last" if join["phase"] == JOINED else "unfinished"] = change
@@ -105,7 +105,7 @@ def is_member(cluster: Facts, address: str) -> bool:
 
 
 def peers(results: Sequence[Facts]) -> dict[str, dict[str, Any]]:
-    """Parse the output of join_peers.yml: by reachable host, the joining host's addresses and the free bytes (None if unknown)."""
+    """Parse the output of peers.yml: by reachable host, the joining host's addresses and the free bytes (None if unknown)."""
     found = {}
     for result in results:
         rows = [line.split() for line in str(result.get("stdout") or "").splitlines() if line.strip()]

@@ -18,11 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ..influxdb.records import InfluxNode
-from ..influxdb_enterprise.inventory import (
-    data_nodes,
-    members_of,
-    speaks_https,
-)
+from ..influxdb_enterprise.inventory import data_nodes, members_of, speaks_https
 from ..influxdb_enterprise.node import DATA
 
 UNLISTED = "clients that only the server's point counters show"
@@ -64,7 +60,7 @@ def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
     return {"databases": databases, "users": users}
 
 
-def moving(
+def describe_migration(
     node: InfluxNode,
     api: Facts,
     cluster: Facts,
@@ -110,7 +106,7 @@ def with_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> 
     return {**move, "error": None, "metadata": _selected(metadata, patterns)}
 
 
-def added(move: Migration, metadata: Facts, patterns: Sequence[str]) -> list[str]:
+def added_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> list[str]:
     """Return the selected databases, users and continuous queries that the server did not have when the run began."""
 
     def names(found: Facts) -> set[str]:
@@ -128,7 +124,7 @@ def databases(move: Migration) -> list[str]:
     return [str(database["name"]) for database in move["metadata"]["databases"]]
 
 
-def to_note(move: Migration, dry_run: Facts) -> dict[str, Any]:
+def state_content(move: Migration, dry_run: Facts) -> dict[str, Any]:
     """Return the state file's content, with the databases that this migration creates.
 
     dry_run is the result of influxdb_metadata in check mode.
@@ -139,11 +135,11 @@ def to_note(move: Migration, dry_run: Facts) -> dict[str, Any]:
 
 def missing_writers(old: Facts, new: Facts) -> list[str]:
     """Return who writes to the server and not to the cluster, by the results of influxdb_writers_info for both."""
-    there = {writer["address"] for writer in new["writers"]}
+    in_cluster = {writer["address"] for writer in new["writers"]}
     clients = [
         f"{writer['address']}{f' ({user})' if (user := writer['user']) else ''}"
         for writer in old["writers"]
-        if writer["address"] not in there
+        if writer["address"] not in in_cluster
     ]
     if old.get("http_points") and not old["writers"] and not (new["writers"] or new.get("http_points")):
         clients.append(UNLISTED)
@@ -159,7 +155,7 @@ def writers(found: Facts, earlier: Facts | None = None) -> list[str]:
     return named or ([UNLISTED] if has_changed else [])
 
 
-def sent(transfer: Facts) -> str:
+def transfer_summary(transfer: Facts) -> str:
     """Summarize the result of influxdb_transfer."""
     copied = f"{plural(transfer['stored_values'], 'value')} of {plural(transfer['progress']['shards_total'], 'shard')} copied"
     others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}

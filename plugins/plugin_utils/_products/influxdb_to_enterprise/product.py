@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Product,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Product
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from .scope import ToEnterprise
+from .steps import copy, detection, join, preflight, rollback
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -26,7 +26,43 @@ def footprint(facts: Facts) -> Iterator[str]:
 
 PRODUCT = Product(
     name="influxdb_to_enterprise",
-    scope=ProductScope,
-    steps=(),
+    scope=ToEnterprise,
+    steps=(
+        detection.detect,
+        detection.verify,
+        preflight.preflight,
+        preflight.read_member_config,
+        preflight.derive_data_node,
+        preflight.check_join,
+        copy.save_state,
+        copy.prepare_cluster,
+        copy.await_dual_writes,
+        copy.create_queries,
+        copy.compare,
+        copy.await_switch,
+        copy.require_idle,
+        copy.record_stop,
+        copy.require_same_metadata,
+        copy.apply_write_limits,
+        copy.restart_server,
+        copy.retire_server,
+        join.stage_packages,
+        join.stage_config,
+        join.begin_join,
+        join.locate_directories,
+        join.select_data_nodes,
+        join.import_metadata,
+        join.rebalance,
+        join.finish_join,
+        rollback.test_server_start,
+        rollback.prepare_rollback,
+        rollback.require_quorum,
+        rollback.compare_replicas,
+        rollback.remove_data_node,
+        rollback.keep_data_node,
+        rollback.restore_server,
+        rollback.verify_restored_data,
+        rollback.verify_restored_service,
+    ),
     footprint=footprint,
 )

@@ -19,10 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import r
 
 from ..influxdb import keys
 from ..influxdb.settings import Lookup
-from .migration import (
-    Migration,
-    databases,
-)
+from .migration import Migration, databases
 
 SWITCHES = {"auth-enabled": False, "ping-auth-enabled": False, "pprof-auth-enabled": False, "pprof-enabled": True}
 
@@ -84,7 +81,7 @@ def _requires_login(observation: Facts) -> bool:
 
 
 def exposure(text: str, environment: Mapping[str, str], version: str) -> dict[str, dict[str, str]]:
-    """Return the listeners, TLS and anonymous access that a configuration asks for."""
+    """Return the listeners, TLS and anonymous access that a configuration specifies."""
     document = parse(text.removeprefix(MARK), "The configuration")
     look = Lookup(document, environment, release(version))
     found = {

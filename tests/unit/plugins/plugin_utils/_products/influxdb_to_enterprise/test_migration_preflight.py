@@ -60,11 +60,11 @@ def move(node: Any = None, cluster: Any = None, note: Any = None, **options: Any
     content = {"content": base64.b64encode(json.dumps(note).encode()).decode()} if note else {"msg": "no such file"}
     api = {"host": "10.0.0.9", "port": 8086, "ssl": False}
     wanted = {"databases": [], "replication": 0, **options}
-    return migration.moving(node or NODE, api, cluster or CLUSTER, HOSTS, HOSTVARS, content, wanted)
+    return migration.describe_migration(node or NODE, api, cluster or CLUSTER, HOSTS, HOSTVARS, content, wanted)
 
 
 def findings(trial: Any = None, cluster: Any = None, **options: Any) -> list[tuple[str, str]]:
-    found = checks.against_the_move(move(cluster=cluster, **options), cluster or CLUSTER, trial or NOTHING)
+    found = checks.migration_findings(move(cluster=cluster, **options), cluster or CLUSTER, trial or NOTHING)
     return [(one["id"], one["severity"]) for one in found]
 
 
@@ -135,7 +135,7 @@ def test_metadata_findings(trial: dict[str, Any], options: dict[str, Any], expec
 def test_databases_created_by_an_earlier_run_are_no_blocker() -> None:
     assert findings({**NOTHING, "databases": ["app"]}, note={"made": ["app"]}) == []
     trial = {**NOTHING, "databases": ["x", "app"]}
-    assert migration.to_note(move(note={"made": ["app"]}), trial) == {"made": ["app", "metrics"]}
+    assert migration.state_content(move(note={"made": ["app"]}), trial) == {"made": ["app", "metrics"]}
 
 
 def test_subscriptions_are_named() -> None:
@@ -174,8 +174,8 @@ def test_point_counters_reveal_unlisted_and_slow_clients() -> None:
 def test_the_summary_of_a_transfer() -> None:
     counts = {"stored_values": 1200, "expired_values": 7, "conflicting_values": 2, "refused_values": 0}
     copied = {"changed": True, "progress": {"shards_total": 3}, **counts}
-    assert migration.sent(copied) == "1200 values of 3 shards copied, 7 expired, 2 in conflict"
-    assert migration.sent({**copied, "changed": False}).startswith("nothing new to copy")
+    assert migration.transfer_summary(copied) == "1200 values of 3 shards copied, 7 expired, 2 in conflict"
+    assert migration.transfer_summary({**copied, "changed": False}).startswith("nothing new to copy")
 
 
 def test_a_failed_comparison_names_only_the_remedies_that_apply() -> None:
@@ -186,8 +186,8 @@ def test_a_failed_comparison_names_only_the_remedies_that_apply() -> None:
 
 def test_users_whose_hashes_can_be_copied_need_no_password() -> None:
     trial = {**NOTHING, "without_password": ["reader"]}
-    assert checks.against_the_move(move(), CLUSTER, trial, {"created": ["reader"]}) == []
-    assert "firewall" in checks.against_the_move(move(), CLUSTER, trial, {"msg": "firewall"})[0]["message"]
+    assert checks.migration_findings(move(), CLUSTER, trial, {"created": ["reader"]}) == []
+    assert "firewall" in checks.migration_findings(move(), CLUSTER, trial, {"msg": "firewall"})[0]["message"]
 
 
 def test_a_database_that_was_dropped_after_its_copy_is_reported() -> None:
@@ -197,13 +197,13 @@ def test_a_database_that_was_dropped_after_its_copy_is_reported() -> None:
 def test_only_a_server_that_the_migration_stopped_is_resumed_from_its_files() -> None:
     down, note = {**NODE, "server": None}, {"stopping": True}
     assert [one["stopped"] for one in (move(down), move(note=note), move(down, note=note))] == [False, False, True]
-    assert migration.to_note(move(down, note=note), NOTHING)["stopping"]
+    assert migration.state_content(move(down, note=note), NOTHING)["stopping"]
 
 
 def test_a_database_that_was_created_during_the_run_is_noticed() -> None:
     old, new = ({"databases": [{"name": name, "continuous_queries": []}], "users": []} for name in ("old", "new"))
     began = migration.with_metadata(move(), old, [])
-    assert [migration.added(began, new, patterns) for patterns in ([], ["old"])] == [["database new"], []]
+    assert [migration.added_metadata(began, new, patterns) for patterns in ([], ["old"])] == [["database new"], []]
 
 
 @pytest.mark.parametrize(("access", "severity"), [("refused", "blocker"), ("allowed", "warning")])
@@ -211,7 +211,7 @@ def test_namesakes_with_another_password_are_listed_with_their_gains(access: str
     side = {"service": {"anonymous": {QUERY: access}, "jobs": {}, "administrators": {}}}
     observed = {"server": side, "data_nodes": [side], "user": "root", "joins": True, "shared_login": "root"}
     trial = {**NOTHING, "namesakes": {"root": [], "copied": [], "reader": ["READ on metrics"]}}
-    [found] = checks.against_the_move(move(), CLUSTER, trial, {"identical": ["copied"]}, (), observed)
+    [found] = checks.migration_findings(move(), CLUSTER, trial, {"identical": ["copied"]}, (), observed)
     assert (found["id"], found["severity"]) == ("user-exists", severity)
     assert found["message"].endswith("server's: reader (gains READ on metrics)")
 
@@ -237,7 +237,7 @@ def test_only_selected_databases_with_shards_get_a_backup() -> None:
 def test_restore_findings(target: str, changes: dict[str, Any], severity: str | None, words: str) -> None:
     cluster = {**CLUSTER, "versions": {target: []}}
     restore = {"databases": ["app"], "version": "1.8.10", "joins": False, "dry_run": {"changed": True}, **changes}
-    found = checks.against_the_move(move(cluster=cluster), cluster, NOTHING, restore=restore)
+    found = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, restore=restore)
     assert [(one["severity"], words in one["message"]) for one in found] == ([(severity, True)] if severity else [])
 
 
@@ -252,6 +252,6 @@ def test_the_plan_says_how_shards_travel_and_which_files_stay_behind(target: str
     cluster = {**CLUSTER, "versions": {target: []}}
     due = {"files": 0, "values": 5}
     transfer = {"due_bytes": due, "files_obstacle": "refused", "set_aside": ["1.tsm.bad"], "joins": False}
-    found = checks.against_the_move(move(cluster=cluster), cluster, NOTHING, transfer=transfer)
+    found = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, transfer=transfer)
     assert [one["id"] for one in found] == expected
-    assert checks.against_the_move(move(cluster=cluster), cluster, NOTHING, transfer={"msg": "failed"}) == []
+    assert checks.migration_findings(move(cluster=cluster), cluster, NOTHING, transfer={"msg": "failed"}) == []

@@ -1,9 +1,9 @@
 ---
 - name: Resolve the server's name and read the free disk space on each node
   ansible.builtin.raw: >-
-    getent ahosts {{ influxdb_to_enterprise_node.hostname | quote }} | sed 's/^/address: /';
+    getent ahosts {{ influxdb_to_enterprise_data_node.hostname | quote }} | sed 's/^/address: /';
     df -Pk {{ __influxdb_to_enterprise_data_dir | quote }} 2>/dev/null | sed 's/^/disk: /'; echo checked
-  loop: "{{ influxdb_to_enterprise_others + [inventory_hostname] }}"
+  loop: "{{ influxdb_to_enterprise_hosts | reject('eq', inventory_hostname) | list + [inventory_hostname] }}"
   delegate_to: "{{ item }}"
   register: __influxdb_to_enterprise_peers
   check_mode: false
@@ -11,5 +11,5 @@
   failed_when: false
   ignore_unreachable: true
   vars:
-    __influxdb_to_enterprise_data_dir: "{{ influxdb_to_enterprise_node.directories.data_dir if item == inventory_hostname
+    __influxdb_to_enterprise_data_dir: "{{ influxdb_to_enterprise_data_node.directories.data_dir if item == inventory_hostname
       else hostvars[item].influxdb_rebalance_data_dir | default('/var/lib/influxdb/data') }}"

@@ -1,0 +1,117 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Copies a running server into the cluster, compares the two, and retires the server. A join saves and compares the same way."""
+
+from __future__ import annotations
+
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection, summary
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+from .. import migration
+from ..scope import ToEnterprise
+from . import modules
+
+
+def _write_state(db: ToEnterprise, **changes: bool) -> None:
+    db.host.write_json(db.state_file, {**db.move["note"], **changes})
+
+
+def save_state(db: ToEnterprise) -> None:
+    db.move = {**db.move, "note": migration.state_content(db.move, db.metadata_check)}
+    _write_state(db)
+
+
+def prepare_cluster(db: ToEnterprise) -> None:
+    modules.create_users_and_metadata(db)
+    planned = db.host.dry_run.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
+    databases, shards = len(db.move["metadata"]["databases"]), planned["progress"]["shards_total"]
+    db.fleet.staged_detail = f"databases: {databases}, shards: {shards}"
+
+
+def await_dual_writes(db: ToEnterprise) -> None:
+    db.watched = modules.watch_server(db, db.watch)
+    for retries in range(db.wait // max(db.watch, 1), -1, -1):
+        in_cluster = db.cluster_client.call(
+            "influxdb_writers_info", data_nodes=db.move["data_nodes"], seconds=db.watch, **db.data_options
+        )
+        missing = ", ".join(migration.missing_writers(db.watched, in_cluster))
+        if not missing or not retries:
+            break
+        Display().display(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
+    if missing and db.wait >= db.watch:
+        raise FleetError(f"These clients do not write to the cluster: {missing}")
+    db.fleet.phase_detail = migration.transfer_summary(db.variables["__influxdb_to_enterprise_transfer"])
+    advice = "Have these clients write to the cluster too, and keep writing to the server"
+    db.fleet.waiting = f"{advice}: {missing}" if missing else ""
+
+
+def create_queries(db: ToEnterprise) -> None:
+    modules.create_metadata(db, queries=True)
+
+
+def _compare_values(db: ToEnterprise) -> Result:
+    """Sizes and modification times of the replicas show which shards are unchanged since they were verified."""
+    modules.query_cluster(db)
+    options = {**modules.job_options(db), "method": "values" if db.compare == "values" else db.transfer}
+    return db.host.call("influxdb_compare", **options, shards=db.cluster_info.get("shards", []))
+
+
+def compare(db: ToEnterprise) -> None:
+    fleet, result = db.fleet, _compare_values(db)
+    if result["behind"]:  # the server received writes after the last transfer
+        db.host.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
+        result = _compare_values(db)
+    fleet.fingerprint = result["comparison"]
+    fleet.phase_detail = f"{fleet.fingerprint['sentence']} on every data node ({len(db.move['data_nodes'])})"
+    if objection(fleet.fingerprint, fleet.accept):
+        raise FleetError(migration.comparison_failure(result, fleet.accept))
+
+
+def await_switch(db: ToEnterprise) -> None:
+    db.fleet.waiting = (
+        f"Data in the cluster: {summary(db.fleet.fingerprint)}. "
+        "Take the clients off the server, and run again with -e influxdb_to_enterprise_finish=true"
+    )
+    db.fleet.phase_detail = "the server stays in use"
+
+
+def require_idle(db: ToEnterprise) -> None:
+    if clients := migration.writers(modules.watch_server(db, db.watch), db.watched):
+        raise FleetError(
+            f"The server was not stopped, because clients write to it: {', '.join(clients)}",
+            remedy="switch them to the cluster and run again",
+        )
+    fail_on(objection(db.fleet.fingerprint, db.fleet.accept))
+
+
+def record_stop(db: ToEnterprise) -> None:
+    _write_state(db, stopping=True)
+
+
+def require_same_metadata(db: ToEnterprise) -> None:
+    if added := migration.added_metadata(db.move, modules.stored_metadata(db), db.databases):
+        raise FleetError(f"Created on the server during this run: {', '.join(added)}", remedy="run again")
+
+
+def apply_write_limits(db: ToEnterprise) -> None:
+    modules.create_metadata(db, limits=True)
+
+
+def restart_server(db: ToEnterprise) -> None:
+    db.host.call("ansible.builtin.service", name=db.server["service"]["name"], state="started")
+    _write_state(db, stopping=False)
+    error = db.variables["ansible_failed_result"].get("msg", "")
+    raise FleetError(f"The final verification failed, so the server was started again. {error}".strip())
+
+
+def retire_server(db: ToEnterprise) -> None:
+    name = db.server["service"]["name"]
+    db.host.call("ansible.builtin.service", name=name, enabled=False)
+    _write_state(db, moved=True, stopping=False)
+    db.fleet.phase_detail = f"{name} is stopped and disabled; its data stays where it is"

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The module calls that several steps share. Preflight runs them in check mode, and turns their failures into findings."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+
+from ...influxdb_enterprise.inventory import addresses
+from ...influxdb_enterprise.rebalancing import meta_nodes
+from ..join_facts import join_endpoints
+from ..migration import databases
+from ..scope import ToEnterprise, login
+
+
+def query_cluster(db: ToEnterprise) -> None:
+    """The inventory does not distinguish meta nodes from data nodes, so all are queried. Callers handle a failure."""
+    nodes = addresses(db.hosts, db.host.hostvars)
+    db.cluster_info = db.cluster_client.attempt("influxdb_cluster_info", meta_nodes=nodes, **db.meta_options)
+
+
+def read_join(db: ToEnterprise) -> None:
+    db.set_join(db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir)["join"])
+
+
+def stored_metadata(db: ToEnterprise) -> Any:
+    """Return the metadata of a stopped server."""
+    return db.host.call("influxdb_metastore_info", path=f"{db.source['meta_dir']}/meta.db")["metadata"]
+
+
+def watch_server(db: ToEnterprise, seconds: int) -> Result:
+    """Return the clients that write to the server, and its write counters."""
+    nodes = [db.server_address]
+    return db.server_client.call("influxdb_writers_info", data_nodes=nodes, seconds=seconds, **db.server_options)
+
+
+def metadata_options(db: ToEnterprise, queries: bool = False, limits: bool = False) -> Facts:
+    """Return the options of influxdb_metadata."""
+    return {
+        **db.move["data_nodes"][0],
+        **db.data_options,
+        "metadata": db.move["metadata"],
+        "replication": db.move["copies"],
+        "passwords": db.passwords,
+        "continuous_queries": queries,
+        "write_limits": limits,
+    }
+
+
+def user_options(db: ToEnterprise) -> Facts:
+    """Return the options of influxdb_cluster_users. It runs on the server's host, so that no hash passes through the controller."""
+    return {
+        **db.meta_options,
+        "meta_nodes": addresses(db.hosts, db.host.hostvars),
+        "ca_path": db.ca_path or None,
+        "meta_dir": db.source["meta_dir"],
+        "users": [one["name"] for one in db.move["metadata"]["users"] if one["name"] not in db.passwords],
+    }
+
+
+def create_metadata(db: ToEnterprise, queries: bool = False, limits: bool = False) -> Result:
+    return db.cluster_client.call("influxdb_metadata", **metadata_options(db, queries, limits))
+
+
+def create_users_and_metadata(db: ToEnterprise) -> Result:
+    if db.copies_users:
+        db.host.call("influxdb_cluster_users", **user_options(db))
+    return create_metadata(db)
+
+
+def job_options(db: ToEnterprise) -> Facts:
+    """Return the options that influxdb_transfer and influxdb_compare share. transfer.yml has the same."""
+    return {
+        **login(db.data_options),
+        **db.source,
+        "data_nodes": db.move["data_nodes"],
+        "ssl": db.move["ssl"],
+        "validate_certs": db.target["validate_certs"],
+        "ca_path": db.ca_path or None,
+        "patience": db.patience,
+        "databases": databases(db.move),
+        "method": db.transfer,
+        "bandwidth": db.fleet.bandwidth,
+        "accept": db.fleet.accept,
+        "state_dir": db.fleet.state_dir,
+        "reconnect_timeout": db.fleet.reconnect_timeout,
+    }
+
+
+def endpoints(db: ToEnterprise) -> Result:
+    """Return the meta nodes that respond, and the data nodes including the joining host."""
+    data_nodes = join_endpoints(db.cluster_info, db.hosts, db.host.hostvars, db.host.name, db.data_node)
+    return {"meta_nodes": meta_nodes(db.cluster_info), "data_nodes": data_nodes}
+
+
+def cluster_options(db: ToEnterprise) -> Facts:
+    """Return the options that influxdb_cluster_member and influxdb_cluster_rebalance share."""
+    password = db.secret("admin_password") or None
+    return {**db.meta_options, **endpoints(db), "data_password": password, "method": db.target["method"]}
+
+
+def member_options(db: ToEnterprise, state: str, force: bool, accept: list[str]) -> Facts:
+    """Return the options of influxdb_cluster_member for the joining host."""
+    member = {"kind": "data", "address": db.data_node["address"], "state": state, "force": force, "accept": accept}
+    return {**cluster_options(db), **member}
