@@ -158,6 +158,8 @@ def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path
     assert (upgrade.code, upgrade.statuses()) == (0, {"old1": "nothing"}), upgrade.text
 
 
+@pytest.mark.sample
+@pytest.mark.smoke
 def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]) -> None:
     server = simulated(fleet, "debian12")
     files, effects = prepare(server), server.effects("old1")

@@ -1,0 +1,152 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The decisions in the steps of a migration into a cluster, and of a join's rollback."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.scope import ToEnterprise
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.steps import (
+    copy,
+    detection,
+    join,
+    preflight,
+    rollback,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+DIRECTORIES = {"meta_dir": "/m", "data_dir": "/d", "wal_dir": "/w"}
+HTTP = {"https": False, "address": "127.0.0.1:8086", "host": "127.0.0.1", "port": 8086}
+API = {"host": "a", "port": 8086, "ssl": False}
+SERVER = {"settings": DIRECTORIES, "service": {"name": "influxdb"}, "environment": {}, "config_path": "/c"}
+CONTEXT = {"address": "a:8088", "http": HTTP, "oss_http": HTTP, "api": API, "announced": []}
+JOIN = {"id": "j", "phase": "joined", "context": CONTEXT}
+CLUSTER = {
+    "members": [{"kind": "data", "address": "a:8088", "http_address": "a:8086", "https": False}],
+    "meta_nodes": [{"host": "m", "port": 8091, "reached": True}],
+}
+FACTS = {
+    "hosts": ["m"],
+    "target": {
+        "delegate": "jump",
+        "validate_certs": True,
+        "ca_path": "",
+        "username": "root",
+        "timeout": 9,
+        "method": "auto",
+    },
+    "cluster_info": CLUSTER,
+    "data_node": CONTEXT,
+    "move": {"api": API, "ssl": False, "note": {}, "data_nodes": [{"host": "d"}], "metadata": {"databases": []}},
+}
+SAME = {"before": {"values": 1}, "after": {"values": 1}, "sentence": "1 value"}
+FAILED = {"failed": True, "msg": "It broke."}
+IDLE = {"writers": [], "inputs": {}, "total_points": 5}
+WRITING = {**IDLE, "writers": [{"address": "10.0.0.7", "user": ""}]}
+
+
+def scope(results, facts=None, secret="", **variables):
+    own = {f"influxdb_to_enterprise_{name}": value for name, value in {**FACTS, **(facts or {})}.items()}
+    first = {"influxdb_enterprise_admin_password": "the password", "influxdb_enterprise_shared_secret": secret}
+    return scripted(ToEnterprise, results, others={"m": first}, **{"influxdb_node": SERVER, **own, **variables})
+
+
+def test_an_unreadable_configuration_is_a_finding_and_no_secret_becomes_a_fact():
+    node = {"settings": None, "server": None, "config_error": "Bad TOML", "state": {"join": None}}
+    results = {"influxdb_cluster_info": FAILED, "slurp": FAILED}
+    db, _modules = scope(results, secret="the secret", influxdb_node=node, groups={"influxdb_enterprise": ["m"]})
+    detection.detect(db)
+    preflight.preflight(db)
+    assert [one["id"] for one in db.fleet.findings] == ["api-unreachable"]
+    assert "the password" not in str(db.host.facts) and "the secret" not in str(db.host.facts)
+
+
+def test_a_shared_secret_replaces_the_password_for_the_meta_nodes_only():
+    db, modules = scope({"influxdb_cluster_member": {}, "influxdb_join": {}}, secret="the secret")
+    rollback.remove_data_node(db)
+    [call] = modules.arguments("influxdb_cluster_member")
+    assert (call.get("password"), call["shared_secret"], call["data_password"]) == (None, "the secret", "the password")
+    assert (modules.names[0], call["delegate"]) == ("influxdb_join", "jump")
+
+
+def test_the_comparison_copies_late_writes_once():
+    late = {"behind": True, "comparison": SAME}
+    db, modules = scope({"influxdb_cluster_info": FAILED, "influxdb_compare": late, "influxdb_transfer": {}})
+    copy.compare(db)
+    assert [name[9:] for name in modules.names] == ["cluster_info", "compare", "transfer", "cluster_info", "compare"]
+
+
+def test_a_server_is_not_stopped_without_a_comparison_or_after_a_write():
+    with pytest.raises(FleetError, match="not compared"):
+        copy.require_idle(scope({"influxdb_writers_info": IDLE})[0])
+    db, _modules = scope({"influxdb_writers_info": IDLE}, {"watched": {"total_points": 4}}, fleet_fingerprint=SAME)
+    with pytest.raises(FleetError, match="clients write to it"):
+        copy.require_idle(db)
+
+
+def test_a_failed_final_verification_starts_the_server():
+    db, modules = scope({"service": {}, "node_note": {}}, ansible_failed_result=FAILED)
+    with pytest.raises(FleetError, match=r"started again\. It broke"):
+        copy.restart_server(db)
+    assert modules.arguments("service")[0]["state"] == "started"
+    assert json.loads(modules.arguments("node_note")[0]["content"]) == {"stopping": False}
+
+
+@pytest.mark.parametrize(("writers", "service"), [(WRITING, {}), (IDLE, FAILED)])
+def test_a_join_that_is_refused_before_the_change_needs_no_rollback(writers, service):
+    db, _modules = scope({"influxdb_writers_info": writers, "node_service": service})
+    with pytest.raises(FleetError):
+        join.begin_join(db)
+    assert not db.fleet.swap
+
+
+def test_a_resumed_join_keeps_its_baseline():
+    db, modules = scope({}, {"join": JOIN})
+    join.begin_join(db)
+    assert (modules.names, db.fleet.swap) == ([], {"outcome": "failed"})
+
+
+@pytest.mark.parametrize(("record", "observes"), [({}, False), ({**JOIN, "phase": "started"}, False), (JOIN, True)])
+def test_only_a_finished_join_gets_a_new_baseline_and_its_failure_is_tolerated(record, observes):
+    db, modules = scope({"influxdb_join_rollback": {"join": record, "announced": []}, "node_service": FAILED})
+    rollback.prepare_rollback(db)
+    assert (db.fleet.untouched, "node_service" in modules.names) == (not record, observes)
+
+
+def test_a_data_node_does_not_leave_without_the_meta_nodes():
+    with pytest.raises(FleetError, match=r"cannot leave the cluster\. It broke"):
+        rollback.require_quorum(scope({"influxdb_cluster_info": FAILED})[0])
+
+
+@pytest.mark.parametrize(
+    ("waived", "force"), [([], False), (["replica-differs"], False), (["verification-partial"], True)]
+)
+def test_the_replicas_are_compared_even_if_the_data_node_does_not_start(waived, force):
+    results = {"influxdb_join": FAILED, "influxdb_cluster_member": {"failed": True, "msg": "Shard 3 differs."}}
+    db, modules = scope(results, fleet_accept=["last-copy", *waived])
+    with pytest.raises(FleetError, match="Shard 3"):
+        rollback.compare_replicas(db)
+    [call] = modules.arguments("influxdb_cluster_member")
+    assert (call["dry_run"], call["force"], call["accept"]) == (True, force, waived)
+
+
+def test_a_refused_removal_starts_the_data_node():
+    db, modules = scope({"influxdb_join": {}}, ansible_failed_result=FAILED)
+    with pytest.raises(FleetError, match=r"still a data node\. It broke"):
+        rollback.keep_data_node(db)
+    assert modules.arguments("influxdb_join")[0]["state"] == "data_node"
+
+
+@pytest.mark.parametrize(
+    ("data", "service", "completes"), [(SAME, "", True), (SAME, "A port", False), ({"differences": ["x"]}, "", False)]
+)
+def test_a_rollback_is_complete_only_if_data_and_service_are_verified(data, service, completes):
+    db, modules = scope({"node_service": {"objection": service}, "influxdb_join": {}}, fleet_fingerprint=data)
+    rollback.verify_restored_service(db)
+    assert ("influxdb_join" in modules.names) == completes
