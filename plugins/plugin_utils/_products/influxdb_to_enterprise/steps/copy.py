@@ -44,8 +44,6 @@ def await_dual_writes(db: ToEnterprise) -> None:
         if not missing or not retries:
             break
         Display().display(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
-    if missing and db.wait >= db.watch:
-        raise FleetError(f"These clients do not write to the cluster: {missing}")
     db.fleet.phase_detail = migration.transfer_summary(db.variables["__influxdb_to_enterprise_transfer"])
     advice = "Have these clients write to the cluster too, and keep writing to the server"
     db.fleet.waiting = f"{advice}: {missing}" if missing else ""

@@ -150,3 +150,13 @@ def test_a_rollback_is_complete_only_if_data_and_service_are_verified(data, serv
     db, modules = scope({"node_service": {"objection": service}, "influxdb_join": {}}, fleet_fingerprint=data)
     rollback.verify_restored_service(db)
     assert ("influxdb_join" in modules.names) == completes
+
+
+@pytest.mark.parametrize(("cluster", "waits"), [([IDLE, WRITING], False), ([IDLE, IDLE, IDLE], True)])
+def test_the_wait_for_dual_writes_ends_without_a_failure(cluster, waits):
+    counts = dict.fromkeys(("stored_values", "expired_values", "conflicting_values", "refused_values"), 0)
+    transfer = {"__influxdb_to_enterprise_transfer": {**counts, "changed": False, "progress": {"shards_total": 1}}}
+    responses = [WRITING, *cluster]
+    db, _modules = scope({"influxdb_writers_info": responses}, {"wait": 20, "watch": 10}, **transfer)
+    copy.await_dual_writes(db)
+    assert (responses, "10.0.0.7" in db.fleet.waiting) == ([], waits)
