@@ -112,11 +112,15 @@ def compare(db: InfluxServer, backup_dir: str) -> Verification:
     return combined(verified["comparison"], by_query, db.fleet.accept)
 
 
-def compare_and_mark(db: InfluxServer, backup_dir: str) -> None:
-    """Compare the data, and mark the change as verified on the node unless the data or the service differs."""
-    comparison = compare(db, backup_dir)
+def mark_verified(db: InfluxServer, backup_dir: str, comparison: Verification) -> None:
+    """Mark the change as verified on the node, unless the data or the service differs."""
     if not objection(comparison) and not db.fleet.service.get("objection"):
         db.host.write_json(f"{backup_dir}/proved.json", comparison)
+
+
+def compare_and_mark(db: InfluxServer, backup_dir: str) -> None:
+    comparison = compare(db, backup_dir)
+    mark_verified(db, backup_dir, comparison)
     db.fleet.fingerprint = comparison
 
 
