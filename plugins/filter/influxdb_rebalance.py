@@ -39,7 +39,14 @@ _value:
 FUNCTIONS = {
     "_deprecated.functions": ("differences",),
     "_products.influxdb_enterprise.inventory": ("addresses", "data_nodes", "hosts_of", "speaks_https"),
-    "_products.influxdb_enterprise.rebalancing": ("accepted", "endpoints", "meta_nodes", "outcome", "planned", "room"),
+    "_products.influxdb_enterprise.rebalancing": (
+        "accepted",
+        "endpoints",
+        "meta_nodes",
+        "outcome",
+        "planned",
+        "room=usable_space",
+    ),
 }
 
 

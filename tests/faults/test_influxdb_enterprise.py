@@ -93,6 +93,7 @@ def done(one: Cluster, run: Run) -> None:
 
 
 @pytest.mark.sample
+@pytest.mark.smoke
 def test_a_data_node_whose_new_version_fails_serves_with_the_old_one(cluster: Cluster) -> None:
     with cluster.clients():
         run = cluster.run(fleet_package=BAD_DATA)
@@ -148,11 +149,13 @@ def test_hinted_handoff_blocks_the_upgrade(lasting: Cluster) -> None:
 
 
 MARKS = [
-    pytest.param(task("influxdb_enterprise", "Check for an existing baseline"), id="stage"),
+    pytest.param(
+        task("influxdb_enterprise", "Save the baseline of a data node, or find that of an interrupted run"), id="stage"
+    ),
     pytest.param(task("influxdb_enterprise", "Wait until the cluster reports the node's version"), id="meta"),
     pytest.param("Wave 4 of 5", id="between"),
     pytest.param("data1  swap: ", id="swap"),
-    pytest.param(task("influxdb_enterprise", "Poll the queues for this node"), id="handoff"),
+    pytest.param(task("influxdb_enterprise", "Wait for hinted handoff to this node"), id="handoff"),
     pytest.param(task("influxdb_enterprise", "Compare the data node with its baseline"), id="verify"),
 ]
 
@@ -191,7 +194,7 @@ def test_readers_behind_a_balancer_see_no_error(balanced: Balanced) -> None:
     assert balanced.servers() == dict.fromkeys(DATA, "UP")
 
 
-DRAINED = "changed: [data1 -> localhost] => (item=http"
+DRAINED = "data1  drained in 1 load balancer"
 """The output between the drain and the version change."""
 
 

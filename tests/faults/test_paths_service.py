@@ -99,7 +99,7 @@ def test_cluster(fleet: Start) -> None:
     cluster.sh("data1", f"echo '  log-enabled = false' >> {config}; systemctl restart influxdb")
     wait_until("data1 serves", lambda: bool(Influx(cluster.address("data1")).query("SHOW DATABASES")))
     back = cluster.start("--limit", "data1,data2", **options)
-    kill_at(back, task("influxdb_enterprise", "Record the rollback"))
+    kill_at(back, task("influxdb_enterprise", "Wait until the cluster reports the node's version"))
     first = next(node for node in DATA if "restored" in cluster.sh(node, "cat /var/lib/dbfleet/swap.json"))
     crash(cluster, first)
     run = cluster.run("--limit", "data1,data2", **options)

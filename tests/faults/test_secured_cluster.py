@@ -56,7 +56,14 @@ VARIABLES = {
     "influxdb_enterprise_ca_path": str(CA),
     "influxdb_rebalance_ssl": True,
 }
-SWAPS = task("influxdb_enterprise", "Change the version"), task("influxdb_enterprise", "Restore the old version")
+SWAPS = [
+    task("influxdb_enterprise", name)
+    for name in (
+        "Change the version",
+        "Restore the old version",
+        "Restore the old version of a data node on the restored metadata",
+    )
+]
 
 
 def trust(one: Fleet, node: str) -> None:

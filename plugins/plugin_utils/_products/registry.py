@@ -17,6 +17,7 @@ from .cloudant_to_new_cluster.product import PRODUCT as CLOUDANT_TO_NEW_CLUSTER
 from .influxdb.product import PRODUCT as INFLUXDB
 from .influxdb.steps.rehearse import REHEARSE
 from .influxdb_enterprise.product import PRODUCT as INFLUXDB_ENTERPRISE
+from .influxdb_enterprise.steps.rebalance import REBALANCE
 from .influxdb_legacy.product import PRODUCT as INFLUXDB_LEGACY
 from .influxdb_to_enterprise.product import PRODUCT as INFLUXDB_TO_ENTERPRISE
 
@@ -31,7 +32,7 @@ PRODUCTS: tuple[Product[Any], ...] = (
 )
 """A host gets the role of the first product that is installed on it."""
 
-UTILITIES: tuple[Role[Any], ...] = (REHEARSE,)
+UTILITIES: tuple[Role[Any], ...] = (REHEARSE, REBALANCE)
 """The roles of playbooks that do not run on the engine."""
 
 BY_ROLE = {product.name: product for product in PRODUCTS}

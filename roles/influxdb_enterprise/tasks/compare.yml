@@ -1,13 +1,11 @@
 ---
 - name: Compare the data node with its baseline
-  ansible.builtin.include_tasks: data_node_step.yml
-  vars:
-    influxdb_enterprise_step: compare_and_mark
-    influxdb_enterprise_step_host: "{{ influxdb_enterprise_baseline.host }}"
-    influxdb_backup_dir: "{{ hostvars[influxdb_enterprise_baseline.host].influxdb_enterprise_node.state_dir }}/backup/{{ influxdb_enterprise_baseline.id }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.compare_data_node}
+  delegate_to: "{{ influxdb_enterprise_change.host }}"
+  delegate_facts: true
 
-- name: Record the comparison for that data node
-  ansible.builtin.set_fact:
-    fleet_fingerprint: "{{ __influxdb_comparison }}"
-  delegate_to: "{{ influxdb_enterprise_baseline.host }}"
+# A task of its own: in a joint rollback several hosts compare the node, and the verdict ends the recording of its clients' changes.
+- name: Mark the data node as verified, unless it differs
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.mark_data_node}
+  delegate_to: "{{ influxdb_enterprise_change.host }}"
   delegate_facts: true

@@ -1,42 +1,52 @@
 ---
-- name: Find the rollback package
-  dbfleet.upgrade.node_package:
-    name: "{{ influxdb_enterprise_node.package.name }}"
-    binary: "{{ fleet_node.binary | default(omit, true) }}"
-    version: "{{ fleet_plan_node.from }}"
-    dest: "{{ fleet_state_dir }}/stage"
-    sources: [cache]
-    backup_id: "{{ fleet_plan_node.backup_id }}"
-  register: __influxdb_enterprise_old
+- name: Locate the rollback package, and record the data and the service
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.prepare_rollback}
 
-- name: Prepare the baseline for verifying the rollback of a data node
-  ansible.builtin.include_tasks: data_node_step.yml
-  vars:
-    influxdb_enterprise_step: baseline_rollback
-    influxdb_enterprise_step_host: "{{ inventory_hostname }}"
-    # While versions are mixed only metadata queries are reliable, and some rollbacks restore the earlier metadata.
-    influxdb_renews_fingerprint: "{{ influxdb_uses_snapshot and not influxdb_enterprise_rewritten }}"
-  when: influxdb_enterprise_node.kind == 'data'
-
-- name: Record the service before a requested rollback
-  ansible.builtin.include_tasks: service.yml
-  vars:
-    influxdb_enterprise_service_state: recorded
-  when: __influxdb_enterprise_direction == 'rollback' and influxdb_enterprise_node.resume is none
-
+# The old version cannot read what the new one writes, so the two must not run at the same time.
 - name: Stop a cluster whose nodes roll back together
-  ansible.builtin.include_tasks: stop_cluster.yml
-  when: influxdb_enterprise_at_once
+  when: influxdb_enterprise_stops_cluster
+  block:
+    - name: Stop the service
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.stop}
 
-- name: Restore the old version
-  ansible.builtin.include_tasks: change_drained.yml
-  vars:
-    influxdb_enterprise_change: rollback_in_order
+    - name: Require that every node is stopped
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.require_all_stopped}
+  rescue:
+    - name: Restart the new version, and fail
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.restart_new_version}
+
+- name: Roll back while the node is drained
+  block:
+    - name: Drain a data node in its load balancers
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.drain}
+
+    - name: Restore the old version
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.restore}
+      when: not influxdb_enterprise_awaits_metadata
+
+    # All data nodes list their shards before one of them starts, and creates shards with the same ids.
+    - name: Wait until the meta nodes have a leader
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.find_unknown_shards}
+      when: influxdb_enterprise_awaits_metadata
+
+    - name: Restore the old version of a data node on the restored metadata
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.restore}
+      when: influxdb_enterprise_awaits_metadata
+  rescue:
+    - name: Return an unchanged node to the load balancers, and fail
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.undrain_unchanged}
 
 - name: Wait for the node to rejoin the cluster
-  ansible.builtin.include_tasks: wait_for_rejoin.yml
-  vars:
-    influxdb_enterprise_wanted: "{{ fleet_plan_node.from }}"
+  ansible.builtin.import_tasks: rejoin.yml
 
-- name: Verify the data
-  ansible.builtin.include_tasks: verify_data.yml
+- name: Compare a meta node's member list, or select the data nodes to verify
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.select_data_nodes}
+
+- name: Verify every data node after the last one has changed
+  ansible.builtin.include_tasks: compare.yml
+  loop: "{{ influxdb_enterprise_changes_to_verify }}"
+  loop_control:
+    loop_var: influxdb_enterprise_change
+
+- name: Compare the replicas and the service
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.compare_replicas_and_service}

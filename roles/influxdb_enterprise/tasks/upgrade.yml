@@ -1,23 +1,20 @@
 ---
-- name: Change the version
-  ansible.builtin.include_tasks: change_drained.yml
-  vars:
-    influxdb_enterprise_change: swap
+- name: Change the version while the node is drained
+  block:
+    - name: Drain a data node in its load balancers
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.drain}
+
+    - name: Change the version
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.swap}
+  rescue:
+    - name: Return an unchanged node to the load balancers, and fail
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.undrain_unchanged}
 
 - name: Require that the new version is running
-  ansible.builtin.fail:
-    msg: "{{ fleet_swap.error }}"
-  when: fleet_swap.outcome not in ['swapped', 'unchanged']
-
-# Another restart would not help a cluster that waits for something.
-- name: Disable the automatic rollback from here on
-  ansible.builtin.set_fact:
-    fleet_standing: "{{ influxdb_enterprise_failure_advice }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.require_new_version}
 
 - name: Wait for the node to rejoin the cluster
-  ansible.builtin.include_tasks: wait_for_rejoin.yml
+  ansible.builtin.import_tasks: rejoin.yml
 
 - name: Record the downtime
-  ansible.builtin.set_fact:
-    fleet_standing: "{{ influxdb_enterprise_failure_advice }}"
-    fleet_phase_detail: "{{ fleet_plan_node.to }} serves, down for {{ fleet_swap | dbfleet.upgrade.influxdb_enterprise('downtime') }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.record_downtime}

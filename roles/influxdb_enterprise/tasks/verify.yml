@@ -1,32 +1,25 @@
 ---
-- name: Query the cluster
-  ansible.builtin.import_tasks: query_cluster.yml
+- name: Query the cluster for the node's version
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.check_version}
 
-# One response may show an outdated version. During recovery, other nodes may still be down.
 - name: Wait for a node that is drained or not reported as healthy
-  ansible.builtin.include_tasks: wait_for_rejoin.yml
-  when: influxdb_enterprise_node.out | length > 0 or (__influxdb_enterprise_direction != 'recover' and __influxdb_enterprise_problem | length > 0)
+  ansible.builtin.include_tasks: rejoin.yml
+  when: not influxdb_enterprise_has_rejoined
 
-- name: Record the verdict of an unverified earlier change
-  ansible.builtin.include_role:
-    name: dbfleet.upgrade.influxdb
-    tasks_from: save_earlier_verdict
-    rolespec_validate: false
-  when:
-    - fleet_plan_node.state == 'nothing'
-    - influxdb_unproved | length > 0
-
-- name: Verify the data
-  ansible.builtin.include_tasks: verify_data.yml
+- name: Verify a node that has changed
   when: fleet_plan_node.state == 'upgrade'
+  block:
+    - name: Compare a meta node's member list, or select the data nodes to verify
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.select_data_nodes}
 
-- name: Require the same service
-  ansible.builtin.fail:
-    msg: "{{ fleet_service.objection }}"
-  when: fleet_service.objection | default('') | length > 0
+    - name: Verify every data node after the last one has changed
+      ansible.builtin.include_tasks: compare.yml
+      loop: "{{ influxdb_enterprise_changes_to_verify }}"
+      loop_control:
+        loop_var: influxdb_enterprise_change
 
-- name: Record the verification
-  ansible.builtin.set_fact:
-    fleet_standing: ""
-    fleet_phase_detail: "{{ ([fleet_plan_node.to ~ ' serves'] + [fleet_fingerprint, __influxdb_enterprise_cluster.comparison | default({})]
-      | selectattr('sentence', 'defined') | map(attribute='sentence') | list) | join('; ') }}"
+    - name: Compare the replicas and the service
+      dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.compare_replicas_and_service}
+
+- name: Require the same service, and record the verification
+  dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.finish_verification}

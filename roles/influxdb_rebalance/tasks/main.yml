@@ -7,6 +7,24 @@
   changed_when: false
   failed_when: false
 
+- name: Plan the rebalance, on the first host of each cluster
+  dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.plan}
+
 - name: Rebalance each cluster once
-  ansible.builtin.include_tasks: cluster.yml
-  when: inventory_hostname == influxdb_rebalance_hosts[0]
+  when: influxdb_rebalance_summary | length > 0
+  block:
+    - name: Show the plan
+      ansible.builtin.debug:
+        msg: "{{ influxdb_rebalance_summary }}"
+
+    - name: Copy and compare the shards
+      dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.apply}
+      when: not ansible_check_mode
+
+    - name: Show the remaining steps
+      ansible.builtin.debug:
+        msg: "{{ influxdb_rebalance_summary }}"
+      when: not ansible_check_mode
+
+    - name: Require disk space for every replica
+      dbfleet.upgrade.fleet_step: {step: influxdb_rebalance.require_disk_space}

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
@@ -24,7 +23,7 @@ REFUSALS: Mapping[str, str] = {
 """Finding ids by failure reason; any other reason is balancer-unreachable."""
 
 
-def of_balancers(results: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
+def balancer_findings(results: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
     """Return the findings about the balancers of a data node; others are nodes of its cluster that may come back before its turn."""
     return_first = any(one["out"] or one["resume"] for one in others)
     errors = [_refusal(result) for result in results if "server" not in result]
@@ -50,19 +49,19 @@ def _last_server(result: Facts) -> Finding:
     )
 
 
-def leaving(node: EnterpriseNode, results: Sequence[Facts]) -> dict[str, Any]:
+def with_drain_list(node: EnterpriseNode, results: Sequence[Facts]) -> EnterpriseNode:
     """Add to the node's drain list (out) the balancers in which it is enabled and another server is up."""
     found = [_name(result["item"]) for result in results if not result["server"]["out"] and result["others_up"]]
     return {**node, "out": [*node["out"], *(one for one in found if one not in node["out"])]}
 
 
-def left(balancers: Sequence[Facts], node: EnterpriseNode) -> list[Facts]:
+def drained_in(balancers: Sequence[Facts], node: EnterpriseNode) -> list[Facts]:
     """Return the balancers in which a run drained the node."""
     return [one for one in balancers if _name(one) in node["out"]]
 
 
 def balancer_names(balancers: Sequence[Facts]) -> list[dict[str, str]]:
-    """Return the balancers without credentials, as loop items: Ansible prints those."""
+    """Return the balancers without credentials, as the drain marker lists them."""
     return [_name(one) for one in balancers]
 
 

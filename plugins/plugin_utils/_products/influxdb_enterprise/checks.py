@@ -20,11 +20,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import r
 from ..influxdb.records import EnterpriseNode
 from .node import (
     DATA,
-    kept,
     member_in,
     needs_joint_rollback,
     product,
     rewrites_metadata,
+    rollback_state,
 )
 
 SHARD_PROBLEMS = ("shard-copy-lost", "shard-copies-missing", "shard-copy-single", "shard-unowned")
@@ -87,9 +87,9 @@ def preflight(
     ]
 
 
-def against_the_way_back(node: EnterpriseNode) -> list[Finding]:
+def joint_rollback_findings(node: EnterpriseNode) -> list[Finding]:
     """Return the blockers of a joint rollback."""
-    change = kept(node)["last"]
+    change = rollback_state(node)["last"]
     if not change or product(node) != "influxdb_enterprise":
         return []
     if rewrites_metadata(node, change["source"], change["target"]):
@@ -160,7 +160,7 @@ def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
     ]
 
 
-def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
+def tls_file_findings(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
     """Return a finding for each TLS file whose mode the target rejects. result is that of stat, in a loop or for the API's key."""
     if release(target) < CHECKS_KEYS:
         return []
@@ -177,7 +177,7 @@ def of_key(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
     return found
 
 
-def of_backup(result: Facts) -> list[Finding]:
+def backup_findings(result: Facts) -> list[Finding]:
     """Return a finding if the cluster cannot be backed up, from the result of influxdb_cluster_backup in check mode."""
     return [] if "path" in result else [refused("backup-refused", result)]
 
@@ -274,9 +274,9 @@ def not_drained(handoff: Facts) -> str:
     return f"Hinted handoff queues hold {handoff['bytes']:,} bytes: {some(queuing) or 'writes are still being queued'}."
 
 
-def is_draining(handoff: Facts, cluster: Facts) -> bool:
-    """Return whether non-empty queues are worth waiting for, because all members are up."""
-    return "problems" in cluster and not _member_problems(cluster) and not handoff.get("drained", False)
+def all_members_up(cluster: Facts) -> bool:
+    """Return whether the cluster responded, and has no problem except with shards."""
+    return "problems" in cluster and not _member_problems(cluster)
 
 
 def _member_problems(cluster: Facts) -> list[str]:
@@ -305,5 +305,5 @@ def not_settled(cluster: Facts, node: EnterpriseNode, version: str) -> str:
 
 def is_uniform(cluster: Facts) -> bool:
     """Return whether all data nodes run one version. Otherwise query results can be incomplete."""
-    releases = {one["version"] for one in cluster.get("members") or () if one["kind"] == "data"}
-    return len(releases) == 1 and None not in releases
+    versions = {one["version"] for one in cluster.get("members") or () if one["kind"] == "data"}
+    return len(versions) == 1 and None not in versions

@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 from ..influxdb import indexes
 from ..influxdb.records import EnterpriseNode
-from .node import DATA, kept, product
+from .node import DATA, product, rollback_state
 
 
 def _changes_engine(node: EnterpriseNode) -> bool:
@@ -31,5 +31,5 @@ def index_findings(node: EnterpriseNode, shards: Facts, target: str, direction: 
         return [finding("index-unchecked", "warning", message, "check the data directory")]
     known: EnterpriseNode = {**node, "shards": shards}
     if direction != "upgrade":
-        return indexes.rollback_index_findings(known, kept(node), direction)
+        return indexes.rollback_index_findings(known, rollback_state(node), direction)
     return indexes.index_findings(known, target if _changes_engine(node) else node["version"])

@@ -33,6 +33,7 @@ from ..influxdb.unit import keeps_unit
 
 META, DATA = "meta", "data"
 OTHER = {META: DATA, DATA: META}
+BINARIES = {META: "influxd-meta", DATA: "influxd"}
 
 SWAP_ID = swap_id("influxdb_enterprise", "influxdb_enterprise_1_2", "influxdb_enterprise_1_3", "influxdb_cluster")
 """Matches the id of a change: PATH-FROM-TO."""
@@ -77,7 +78,7 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: F
         "version": resume["source"] if resume else number(installed),
     }
     node = {**node, "directories": influxdb.package_directories(node), "keeps_unit": keeps_unit(node)}
-    return node if resume or not _was_stopped_for_rollback(info) else {**node, "resume": kept(node)["last"]}
+    return node if resume or not _was_stopped_for_rollback(info) else {**node, "resume": rollback_state(node)["last"]}
 
 
 def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
@@ -127,9 +128,7 @@ def product(node: EnterpriseNode) -> str:
 
 def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[EnterpriseNode]:
     """Return the records of the hosts that were inspected."""
-    return [
-        hostvars[host]["influxdb_enterprise_node"] for host in hosts if "influxdb_enterprise_node" in hostvars[host]
-    ]
+    return [node for host in hosts if (node := hostvars[host].get("influxdb_enterprise_node"))]
 
 
 def addresses(found: Sequence[EnterpriseNode], kind: str) -> list[dict[str, Any]]:
@@ -152,7 +151,7 @@ def started_uniform(found: Sequence[EnterpriseNode]) -> bool:
     return len({one["installed"] for one in data}) == 1 and not any(one["resume"] for one in data)
 
 
-def speaks_https(found: Sequence[EnterpriseNode], kind: str) -> bool:
+def uses_https(found: Sequence[EnterpriseNode], kind: str) -> bool:
     """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
     return any(one["settings"]["http"]["https"] for one in found if one["kind"] == kind)
 
@@ -186,7 +185,7 @@ def member_in(cluster: Facts, node: Facts) -> dict[str, Any]:
     return dict(found[0]) if len(found) == 1 else {}
 
 
-def proved(node: EnterpriseNode, cluster: Facts) -> Verification:
+def compare_members(node: EnterpriseNode, cluster: Facts) -> Verification:
     """Return a meta node's comparison record: the member list before and after."""
     before, after = node["members"], _names(cluster)
     lost = [f"{name} is no longer a member" for name in before if name not in after]
@@ -238,7 +237,7 @@ def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direc
     }
 
 
-def kept(node: EnterpriseNode) -> Recovery:
+def rollback_state(node: EnterpriseNode) -> Recovery:
     """Return the unfinished and the last change, for recovery and rollback."""
     return recovery(node, SWAP_ID)
 
@@ -258,7 +257,7 @@ def ready(node: EnterpriseNode, version: str, timeout: int) -> dict[str, Any]:
     return probe if product(node) == "influxdb_cluster" else status
 
 
-def folders(node: EnterpriseNode) -> list[str]:
+def owned_directories(node: EnterpriseNode) -> list[str]:
     """Return the directories whose owner and mode must survive a package installation."""
     settings = node["settings"]
     return [
@@ -296,16 +295,16 @@ def unknown_shards(node: EnterpriseNode, found: Facts, cluster: Facts) -> list[d
     found is the result of influxdb_shard_info, cluster that of influxdb_cluster_info.
     """
     known = {(one["database"], one["retention_policy"], one["id"]) for one in cluster["shards"]}
-    places = [(one["database"], one["policy"], one["id"]) for one in found["shards"]]
+    on_disk = [(one["database"], one["policy"], one["id"]) for one in found["shards"]]
     return [
-        {"folder": node["settings"][folder], "pattern": glob.escape("/".join(map(str, place)))}
-        for place in places
-        if place not in known
-        for folder in ("data_dir", "wal_dir")
+        {"folder": node["settings"][directory], "pattern": glob.escape("/".join(map(str, shard)))}
+        for shard in on_disk
+        if shard not in known
+        for directory in ("data_dir", "wal_dir")
     ]
 
 
-def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -> list[dict[str, str]]:
+def changes_to_verify(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -> list[dict[str, str]]:
     """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one."""
     changes = {one["name"]: one["backup_id"] for one in plan["nodes"] if one["state"] == "upgrade"}
     found = []
@@ -314,7 +313,7 @@ def to_prove(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -
     for host in hosts:
         node: Any = hostvars[host].get("influxdb_enterprise_node") or {}
         if node.get("kind") == DATA:
-            found.append({"host": host, "id": changes.get(host) or unproved(node).get("id", "")})
+            found.append({"host": host, "id": changes.get(host) or unverified_change(node).get("id", "")})
     return [one for one in found if one["id"]]
 
 
@@ -325,7 +324,7 @@ def _awaits_revision(facts: Facts, change: str) -> bool:
     )
 
 
-def unproved(node: EnterpriseNode) -> dict[str, Any]:
+def unverified_change(node: EnterpriseNode) -> dict[str, Any]:
     """Return id, since, source and target of the oldest unverified change, or {}."""
     changes = [{**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"]))]
     return changes[0] if changes and not node["resume"] else {}

@@ -22,11 +22,11 @@ from .node import (
     DATA,
     META,
     host_of,
-    kept,
     member_in,
     needs_joint_rollback,
     nodes,
-    speaks_https,
+    rollback_state,
+    uses_https,
 )
 
 
@@ -37,7 +37,7 @@ def candidates(
     known = nodes(in_run, hostvars)
     services = {(one["machine"]["hostname"], one["kind"]) for one in known}
     port = next((one["address"]["port"] for one in known if one["kind"] == META), port)
-    https = speaks_https(known, META) or any(one["settings"].get("meta_https") for one in known)
+    https = uses_https(known, META) or any(one["settings"].get("meta_https") for one in known)
     found = []
     for host in hosts:
         facts = hostvars[host]
@@ -113,7 +113,7 @@ def peer_findings(
     if not members:
         return []
     if direction == "rollback":
-        change = kept(node)["last"]
+        change = rollback_state(node)["last"]
         return _rollback_findings(node, members, change) if change else []
     if release(node["version"]) >= release(target):
         return []

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Health,
     Installation,
@@ -20,6 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 from ..influxdb.product import storage_footprint
 from .instances import entry_error
+from .scope import ClusterNode
+from .steps import cluster, detection, preflight, rollback, stage, traffic, upgrade, verification
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -28,7 +29,7 @@ def footprint(facts: Facts) -> Iterator[str]:
     if node.get("kind") == "data":
         yield "Drains the node in the load balancers, if any are given"
         yield from storage_footprint(
-            facts, node, facts.get("__influxdb_enterprise_indexes") or {}, "influxdb_enterprise_compaction_guard"
+            facts, node, facts.get("influxdb_enterprise_shard_info") or {}, "influxdb_enterprise_compaction_guard"
         )
 
 
@@ -46,8 +47,40 @@ def inventory_error(facts: Facts) -> str:
 
 PRODUCT = Product(
     name="influxdb_enterprise",
-    scope=ProductScope,
-    steps=(),
+    scope=ClusterNode,
+    steps=(
+        detection.inspect_node,
+        detection.inspect_cluster,
+        preflight.check_instances,
+        preflight.preflight,
+        stage.stage_packages,
+        stage.back_up_files,
+        stage.save_baseline,
+        upgrade.require_healthy_cluster,
+        upgrade.record_backup,
+        traffic.drain,
+        traffic.undrain,
+        traffic.undrain_unchanged,
+        traffic.return_to_balancers,
+        upgrade.swap,
+        upgrade.require_new_version,
+        upgrade.record_downtime,
+        cluster.wait_for_version,
+        cluster.wait_for_handoff,
+        verification.check_version,
+        verification.select_data_nodes,
+        verification.compare_data_node,
+        verification.mark_data_node,
+        verification.compare_replicas_and_service,
+        verification.finish_verification,
+        rollback.stage_old_version,
+        rollback.prepare_rollback,
+        rollback.stop,
+        rollback.require_all_stopped,
+        rollback.restart_new_version,
+        rollback.find_unknown_shards,
+        rollback.restore,
+    ),
     footprint=footprint,
     installations=[
         Installation("influxdb enterprise (meta node)", "influxdb-meta", "influxd-meta", "influxdb-meta"),

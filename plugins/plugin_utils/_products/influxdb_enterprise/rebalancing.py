@@ -47,7 +47,7 @@ def accepted(accept: str | Sequence[str]) -> list[str]:
     return [name for name in names if name in (ACCEPT_FUTURE, ACCEPT_PARTIAL)]
 
 
-def room(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, int]:
+def usable_space(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, int]:
     """Return the usable bytes of each data node, from the output of df (influxdb_rebalance_disk)."""
     known = members_of(cluster, hosts, hostvars)
     found = {}

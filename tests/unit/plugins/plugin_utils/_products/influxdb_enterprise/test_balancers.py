@@ -34,36 +34,36 @@ def look(balancer: dict[str, str], out: bool = False, others_up: tuple[str, ...]
 )
 def test_a_balancer_that_refuses_is_an_error(reason: str, expected: str) -> None:
     refused = {"item": LB1, "reason": reason, "msg": "It refuses. Expected: more. What to do: mend it."}
-    [found] = balancers.of_balancers([refused, look(LB2)])
+    [found] = balancers.balancer_findings([refused, look(LB2)])
     assert found == {"id": expected, "severity": "error", "message": "It refuses. Expected: more", "remedy": "mend it"}
 
 
 def test_a_task_that_failed_otherwise_is_an_error_too() -> None:
-    [found] = balancers.of_balancers([{"item": LB1, "msg": "No python"}])
+    [found] = balancers.balancer_findings([{"item": LB1, "msg": "No python"}])
     assert (found["id"], found["message"]) == ("balancer-unreachable", "No python")
     assert found["remedy"]
 
 
 def test_the_only_server_that_is_up_is_needed() -> None:
-    [found] = balancers.of_balancers([look(LB1, others_up=())])
+    [found] = balancers.balancer_findings([look(LB1, others_up=())])
     assert (found["id"], found["severity"]) == ("balancer-last-server", "blocker")
     assert "http://lb1/stats" in found["message"] and "secret" not in str(found)
-    assert balancers.of_balancers([look(LB1, out=True, others_up=())]) == []
+    assert balancers.balancer_findings([look(LB1, out=True, others_up=())]) == []
 
 
 @pytest.mark.parametrize("away", [{"out": OUT_OF_LB1}, {"resume": {"id": "influxdb_cluster-1.1.2-1.2.0"}}])
 def test_another_server_may_come_back_first(away: dict[str, Any]) -> None:
-    assert balancers.of_balancers([look(LB1, others_up=())], [NODE, {**NODE, **away}]) == []
-    assert len(balancers.of_balancers([look(LB1, others_up=())], [NODE])) == 1
+    assert balancers.balancer_findings([look(LB1, others_up=())], [NODE, {**NODE, **away}]) == []
+    assert len(balancers.balancer_findings([look(LB1, others_up=())], [NODE])) == 1
 
 
 def test_a_node_is_drained_where_it_is_enabled_and_not_the_last_server() -> None:
-    assert balancers.leaving(NODE, [look(LB1), look(LB2, out=True)])["out"] == OUT_OF_LB1
-    assert balancers.leaving(NODE, [look(LB1, others_up=())])["out"] == []
+    assert balancers.with_drain_list(NODE, [look(LB1), look(LB2, out=True)])["out"] == OUT_OF_LB1
+    assert balancers.with_drain_list(NODE, [look(LB1, others_up=())])["out"] == []
 
 
 def test_the_drain_list_of_an_interrupted_run_is_kept() -> None:
     node = {**NODE, "out": OUT_OF_LB1}
-    assert balancers.leaving(node, [look(LB1, out=True)])["out"] == OUT_OF_LB1
-    assert balancers.leaving(node, [look(LB1)])["out"] == OUT_OF_LB1
-    assert balancers.left([LB1, LB2], node) == [LB1]
+    assert balancers.with_drain_list(node, [look(LB1, out=True)])["out"] == OUT_OF_LB1
+    assert balancers.with_drain_list(node, [look(LB1)])["out"] == OUT_OF_LB1
+    assert balancers.drained_in([LB1, LB2], node) == [LB1]

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.influxdb_enterprise import is_draining
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.settings import Lookup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import checks
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.node import mode_limits
@@ -130,17 +131,17 @@ def test_a_key_that_others_can_read_is_an_error_for_versions_that_check_it(
     version: str, target: str, mode: str | None, refused: bool
 ) -> None:
     secure = {"version": version, "settings": {"http": {"key": "/etc/ssl/own.pem"}}}
-    found = checks.of_key(secure, target, {"stat": {"mode": mode}} if mode else {"skipped": True})
+    found = checks.tls_file_findings(secure, target, {"stat": {"mode": mode}} if mode else {"skipped": True})
     assert [(one["id"], one["severity"]) for one in found] == [("key-readable", "error")] * refused
 
 
 def test_a_backup_that_cannot_be_made_is_an_error() -> None:
     refusal = {"failed": False, "msg": "There is no room. What to do: make some."}
-    [one] = checks.of_backup(refusal)
+    [one] = checks.backup_findings(refusal)
     assert (one["id"], one["severity"], one["message"], one["remedy"]) == (
         "backup-refused", "error", "There is no room", "make some",
     )  # fmt: skip
-    assert checks.of_backup({"changed": True, "path": "/var/lib/dbfleet/backup/data"}) == []
+    assert checks.backup_findings({"changed": True, "path": "/var/lib/dbfleet/backup/data"}) == []
 
 
 def test_inventory_and_cluster_have_to_have_the_same_members() -> None:
@@ -194,7 +195,7 @@ def test_a_meta_node_of_enterprise_that_asks_for_a_password_needs_a_secret() -> 
 def test_a_joint_rollback_is_a_blocker(change: str, installed: str, expected: list[str]) -> None:
     state = {"backups": [change] if change else [], "lock": None}
     one = node(META, installed=installed, version=installed.partition("-c")[2], state=state)
-    told = checks.against_the_way_back(one)
+    told = checks.joint_rollback_findings(one)
     assert [finding["id"] for finding in told] == expected
     assert all(finding["severity"] == "blocker" for finding in told)
 
@@ -224,11 +225,11 @@ def test_meta_nodes_that_have_a_leader_are_enough_where_no_version_is_awaited() 
 
 
 def test_hinted_handoff_is_awaited_while_all_members_are_up() -> None:
-    assert checks.is_draining({"drained": False}, cluster("shard-copy-single"))
-    assert checks.is_draining({"msg": "it does not answer"}, cluster())
-    assert not checks.is_draining({"drained": True}, cluster())
-    assert not checks.is_draining({"drained": False}, cluster("shard-copy-single", "member-silent"))
-    assert not checks.is_draining({"drained": False}, {"msg": "refused"})
+    assert is_draining({"drained": False}, cluster("shard-copy-single"))
+    assert is_draining({"msg": "it does not answer"}, cluster())
+    assert not is_draining({"drained": True}, cluster())
+    assert not is_draining({"drained": False}, cluster("shard-copy-single", "member-silent"))
+    assert not is_draining({"drained": False}, {"msg": "refused"})
 
 
 def test_data_is_counted_when_all_data_nodes_have_one_version() -> None:
@@ -255,5 +256,5 @@ def test_certificates_and_the_clusters_key_have_limits_too(insecure, expected):
     limits = mode_limits(Lookup(config, {}, (1, 11)), ("http", "cluster"))
     modes = {"/c.pem": "0664", "/http.key": "0400", "/cluster.key": "0640"}
     result = {"results": [{"item": path, "stat": {"mode": modes[path]}} for path in limits]}
-    told = checks.of_key({"settings": {"tls_limits": limits}}, "1.12.4", result)
+    told = checks.tls_file_findings({"settings": {"tls_limits": limits}}, "1.12.4", result)
     assert [one["message"].split()[0] for one in told] == expected

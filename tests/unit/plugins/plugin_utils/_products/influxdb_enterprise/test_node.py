@@ -118,7 +118,7 @@ def test_a_node_stopped_for_a_rollback_is_unfinished(
 def test_the_api_address_comes_from_its_configuration(kind: str, config: str, port: int, https: bool) -> None:
     found = known(kind, config)
     assert found["address"] == {"host": "10.0.0.9", "port": port}
-    assert node.speaks_https([found], kind) is https
+    assert node.uses_https([found], kind) is https
     assert node.addresses([found, known("meta" if kind == "data" else "data")], kind) == [found["address"]]
 
 
@@ -166,8 +166,8 @@ def test_the_order_is_followers_leader_data_and_a_rollback_reverses_it() -> None
 
 def test_a_meta_node_verifies_the_member_list() -> None:
     found = node.in_cluster(known("meta"), CLUSTER, ["meta1"])
-    assert node.proved(found, CLUSTER)["differences"] == []
-    assert node.proved(found, {"members": MEMBERS[:2]})["differences"] == [
+    assert node.compare_members(found, CLUSTER)["differences"] == []
+    assert node.compare_members(found, {"members": MEMBERS[:2]})["differences"] == [
         "data node 10.0.0.1:8088 is no longer a member"
     ]
 
@@ -218,7 +218,7 @@ def test_the_last_data_node_verifies_all_unverified_nodes() -> None:
             {"name": "b", "backup_id": "", "state": "nothing"},
         ]
     }
-    assert node.to_prove(["a", "b", "m", "away"], hostvars, plan) == [
+    assert node.changes_to_verify(["a", "b", "m", "away"], hostvars, plan) == [
         {"host": "a", "id": "A"},
         {"host": "b", "id": open_change["id"]},
     ]

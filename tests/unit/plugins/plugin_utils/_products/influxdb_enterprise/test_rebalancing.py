@@ -50,9 +50,9 @@ RESULT: dict[str, Any] = {
 HELD = ["data1:8088: 4.1 GB", "data2:8088: 0 bytes"]
 
 
-def room(**disk: Any) -> dict[str, int]:
+def usable_space(**disk: Any) -> dict[str, int]:
     hostvars = {"m": {"ansible_host": "meta1"}, "d": {"ansible_host": "data1", **disk}}
-    return rebalancing.room(CLUSTER, ["m", "d"], hostvars)
+    return rebalancing.usable_space(CLUSTER, ["m", "d"], hostvars)
 
 
 def test_the_meta_nodes_are_those_that_responded() -> None:
@@ -61,7 +61,9 @@ def test_the_meta_nodes_are_those_that_responded() -> None:
 
 
 def test_a_tenth_of_the_free_space_is_left() -> None:
-    assert room(influxdb_rebalance_disk={"rc": 0, "stdout_lines": DF.splitlines()}) == {"data1:8088": 92_160_000_000}
+    assert usable_space(influxdb_rebalance_disk={"rc": 0, "stdout_lines": DF.splitlines()}) == {
+        "data1:8088": 92_160_000_000
+    }
 
 
 @pytest.mark.parametrize(
@@ -77,7 +79,7 @@ def test_a_tenth_of_the_free_space_is_left() -> None:
 )
 def test_unknown_disk_space_is_refused(disk: dict[str, Any], words: str) -> None:
     with pytest.raises(FleetError, match=words):
-        room(**disk)
+        usable_space(**disk)
 
 
 def test_the_plan_has_a_line_for_each_shard() -> None:

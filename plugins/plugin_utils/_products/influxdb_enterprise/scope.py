@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings and facts of the role influxdb_enterprise. Its meta/argument_specs.yml describes the settings."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import cast
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import turn
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, text
+
+from ..influxdb.records import EnterpriseNode
+from ..influxdb.scope import InfluxServer
+from .node import DATA, nodes, rewrites_metadata
+
+
+class ClusterNode(InfluxServer):
+    """A meta node or a data node."""
+
+    prefix = "influxdb_enterprise_"
+
+    package = Setting(text)
+    service = Setting(text)
+    config_path = Setting(text)
+    api_host = Setting(text, "influxdb_enterprise_host")
+    meta_port = Setting(int)
+    delegate = Setting(text)
+    shared_secret = Setting(text)
+    backup = Setting(text)
+    balancers = Setting(as_list)
+    server = Setting(text)
+    settle_limit = Setting(int)
+    handoff_limit = Setting(int)
+    instance = Setting(text, "fleet_instance", "")
+    group = Setting(text, "fleet_group", "all")
+
+    node = Fact(cast(EnterpriseNode, {}))
+    peers = Fact[list[Facts]]([])  # the members outside this run
+    cluster_info = Fact[Result]({})  # the last result of influxdb_cluster_info, failed or not
+    shard_info = Fact[Result]({})  # the same of influxdb_shard_info
+    announced = Fact[list[Facts]]([])  # the changes of the service that staging predicted
+    copied = Fact[Result]({})  # bytes and files
+    full_backup = Fact[Facts]({})  # the options of influxdb_cluster_backup, if this node takes it
+    has_rejoined = Fact(False)
+    changes_to_verify = Fact[list[dict[str, str]]]([])  # host and id
+    stops_cluster = Fact(False)  # the rollback changes all nodes at once
+    awaits_metadata = Fact(False)  # the data node rolls back after the meta nodes have restored the metadata
+    unknown_shards = Fact[list[dict[str, str]]]([])  # those that the restored metadata does not list
+
+    @property
+    def api_client(self) -> Host:
+        return self.host.via(self.delegate)
+
+    @property
+    def api(self) -> Facts:
+        return {**self.node["address"], "ssl": self.node["settings"]["http"]["https"]}
+
+    @property
+    def address(self) -> str:
+        return self.api_host or self.host.address
+
+    @property
+    def is_data_node(self) -> bool:
+        return self.node["kind"] == DATA
+
+    @cached_property
+    def inventory(self) -> list[str]:
+        """The cluster's hosts, this one first."""
+        return members(self.host.name, self.host.hostvars, self.variables["groups"].get(self.group, []))
+
+    @cached_property
+    def hosts(self) -> list[str]:
+        """The cluster's hosts in this run, this one first."""
+        selected = self.fleet.run.selected_hosts
+        return [name for name in self.inventory if name in selected]
+
+    @property
+    def nodes(self) -> list[EnterpriseNode]:
+        return nodes(self.hosts, self.host.hostvars)
+
+    @property
+    def members(self) -> list[EnterpriseNode]:
+        """The nodes and the peers, both of which the health gates cover."""
+        return self.nodes + cast(list[EnterpriseNode], self.peers)
+
+    @property
+    def own_balancers(self) -> list[Facts]:
+        """Only data nodes are behind load balancers."""
+        return self.balancers if self.is_data_node else []
+
+    @property
+    def drain_marker(self) -> str:
+        """The file that lists the load balancers in which a run drained the node."""
+        return f"{self.fleet.state_dir}/influxdb_enterprise_out.json"
+
+    @property
+    def changes_at_once(self) -> bool:
+        """Whether other nodes change together with this one, as in some rollbacks."""
+        return len(turn(self.fleet.run.plan, self.host.name)) > 1
+
+    @property
+    def rewrites_metadata(self) -> bool:
+        return rewrites_metadata(self.node, self.fleet.plan_node["from"], self.fleet.plan_node["to"])

@@ -1,0 +1,63 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Detects a node and its membership, without changing it."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from ...influxdb.records import EnterpriseNode
+from ..instances import kind_of
+from ..node import (
+    BINARIES,
+    CONFIGURATIONS,
+    DATA,
+    META,
+    config_path,
+    configured,
+    endpoints,
+    in_cluster,
+    rollback_state,
+    summary,
+)
+from ..peers import candidates, peers
+from ..scope import ClusterNode
+from .cluster import query_cluster
+
+
+def inspect_node(db: ClusterNode) -> None:
+    fleet = db.fleet
+    db.reset()
+    meta, data = (
+        {"package": db.package or package, "program": BINARIES[kind], "service": db.service or service}
+        for kind, package, service in ((META, "influxdb-meta", "influxdb-meta"), (DATA, "influxdb-data", "influxdb"))
+    )
+    found = db.host.call(
+        "node_info",
+        **meta,
+        others=[data],
+        environment_prefix="INFLUXDB_",
+        files=[*CONFIGURATIONS.values(), db.drain_marker],
+        state_dir=fleet.state_dir,
+        wait=fleet.swap_timeout,
+    )
+    info = cast(EnterpriseNode, kind_of(found, db.instance, fleet.state_dir))
+    path = db.config_path or config_path(info)
+    if "content" not in (config := found["files"].get(path, {})):
+        config = db.host.call("ansible.builtin.slurp", src=path)
+    node = configured(info, config, path, db.address, found["files"][db.drain_marker])
+    db.node = in_cluster(node, {}, [db.host.name, db.address])
+    fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]
+
+
+def inspect_cluster(db: ClusterNode) -> None:
+    """The data nodes of the run are not named in these queries: which of them have finished this step is a matter of timing."""
+    fleet = db.fleet
+    if outside := candidates(db.inventory, db.host.hostvars, db.hosts, db.meta_port):
+        db.peers = peers(query_cluster(db, outside, data_nodes=[]), db.nodes, outside)
+    cluster = query_cluster(db, data_nodes=endpoints(cast(list[EnterpriseNode], db.peers)))
+    db.node = in_cluster(db.node, cluster, [db.host.name, db.address])
+    fleet.recovery = rollback_state(db.node)
+    fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)

@@ -1,0 +1,71 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Collects the findings for an upgrade, a rollback or a recovery, without changing the node."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import rollback_package_findings
+
+from ...influxdb.steps import data
+from .. import checks
+from ..balancers import balancer_findings
+from ..indexes import index_findings
+from ..instances import instance_findings
+from ..node import runs, started_uniform, unverified_change
+from ..scope import ClusterNode
+from .cluster import health_findings
+from .stage import full_backup_options
+from .traffic import query_balancers
+
+
+def check_instances(db: ClusterNode) -> None:
+    fleet = db.fleet
+    fleet.findings += instance_findings(
+        db.node, db.inventory, db.host.hostvars, fleet.target_version, fleet.direction, db.instance
+    )
+
+
+def preflight(db: ClusterNode) -> None:
+    fleet, node = db.fleet, db.node
+    upgrades, rolls_back = fleet.direction == "upgrade", fleet.direction == "rollback"
+    has_upgrade = upgrades and ("revision" in fleet.node or not runs(node, fleet.target_version))
+    if upgrades or rolls_back:  # recovery must not depend on the health of other nodes
+        joint = checks.joint_rollback_findings(node) if rolls_back else []
+        fleet.findings = [*health_findings(db, fleet.target_version), *joint, *fleet.findings]
+    if db.is_data_node:
+        db.shard_info = db.host.attempt("influxdb_shard_info", **db.directories, state_dir=fleet.state_dir)
+        fleet.findings += index_findings(node, db.shard_info, fleet.target_version, fleet.direction)
+    if has_upgrade or rolls_back:
+        fleet.findings += balancer_findings(query_balancers(db), db.nodes[1:])
+    if upgrades and db.is_data_node and not fleet.has_errors:
+        _check_unverified_change(db)
+    if has_upgrade and not node["resume"]:
+        _check_upgrade(db)
+
+
+def _check_unverified_change(db: ClusterNode) -> None:
+    if (change := unverified_change(db.node)) and started_uniform(db.nodes) and checks.is_uniform(db.cluster_info):
+        db.unverified = change
+        data.compare_earlier_change(db)
+
+
+def _check_upgrade(db: ClusterNode) -> None:
+    fleet, node = db.fleet, db.node
+    rollback_package = packages.find_rollback_package(fleet, node["package"]["name"], node["version"])
+    fleet.findings += rollback_package_findings(rollback_package)
+    tls_files = [db.host.stat(path, follow=True) for path in node["settings"]["tls_limits"]]
+    fleet.findings += checks.tls_file_findings(node, fleet.target_version, {"results": tls_files})
+    if options := full_backup_options(db, f"{fleet.state_dir}/backup"):
+        fleet.findings += checks.backup_findings(db.host.dry_run.attempt("influxdb_cluster_backup", **options))
+    packages.check_installation(
+        fleet,
+        fleet.packages["new"],
+        directories=node["directories"],
+        service=node["service"]["name"],
+        keep_unit=node["keeps_unit"],
+    )
+    if db.is_data_node and not fleet.has_errors:
+        data.check_data(db)

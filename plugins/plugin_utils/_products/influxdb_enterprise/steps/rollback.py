@@ -1,0 +1,61 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stages a requested rollback, and returns a node to its old version."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+
+from ...influxdb.steps import data
+from ..node import unknown_shards
+from ..scope import ClusterNode
+from .cluster import wait_until_settled
+from .service import observe_service, predict_service
+from .upgrade import swap_options
+
+
+def stage_old_version(db: ClusterNode) -> None:
+    packages.locate_rollback_package(db.fleet, db.node["package"]["name"], db.node["service"]["name"])
+    predict_service(db, db.fleet.old_package)
+
+
+def prepare_rollback(db: ClusterNode) -> None:
+    fleet = db.fleet
+    fleet.serving = fleet.plan_node["from"]
+    packages.locate_rollback_package(fleet, db.node["package"]["name"])
+    if db.is_data_node:
+        data.save_rollback_baseline(db, may_query=not db.rewrites_metadata)  # or the earlier metadata is restored
+    if fleet.direction == "rollback" and not db.node["resume"]:
+        observe_service(db, "recorded")
+    db.stops_cluster = db.changes_at_once
+    db.awaits_metadata = db.is_data_node and db.rewrites_metadata
+
+
+def stop(db: ClusterNode) -> None:
+    db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="stopped")
+    db.fleet.steps += ["stopped"]
+
+
+def require_all_stopped(db: ClusterNode) -> None:
+    require_together(db.fleet, "stopped")
+
+
+def restart_new_version(db: ClusterNode) -> None:
+    db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="started")
+    raise FleetError(f"{reason(db.variables['ansible_failed_result'])} {db.fleet.plan_node['to']} was started again")
+
+
+def find_unknown_shards(db: ClusterNode) -> None:
+    """The meta nodes run the old version on the old metadata. Shards that it does not list are moved aside."""
+    wait_until_settled(db, "")
+    on_disk = db.host.call("influxdb_shard_info", **db.directories, state_dir=db.fleet.state_dir)
+    db.unknown_shards = unknown_shards(db.node, on_disk, db.cluster_info)
+
+
+def restore(db: ClusterNode) -> None:
+    packages.swap_to_old(db.fleet, **swap_options(db), stop_first=db.rewrites_metadata)

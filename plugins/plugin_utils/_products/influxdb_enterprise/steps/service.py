@@ -1,0 +1,44 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Predicts, records and compares a node's service."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+
+from ..node import BINARIES
+from ..scope import ClusterNode
+
+
+def _run(db: ClusterNode, host: Host, **options: Any) -> Result:
+    node = db.node
+    running = (one["exe"] for one in node["processes"] if one["service"])
+    return host.call(
+        "node_service",
+        product=f"influxdb_{node['kind']}",
+        service=node["service"]["name"],
+        program=db.fleet.binary or next(running, f"/usr/bin/{BINARIES[node['kind']]}"),
+        config=node["config_path"],
+        **db.local_options,
+        **options,
+    )
+
+
+def predict_service(db: ClusterNode, staged: Facts) -> None:
+    """Check that a staged package reads the settings with the same effect."""
+    forecast = _run(db, db.host, state="predicted", target={"version": staged["version"], "package": staged["path"]})
+    db.fleet.findings += forecast["findings"]
+    db.announced = forecast["announced"]
+
+
+def observe_service(db: ClusterNode, state: str, dry_run: bool = False) -> None:
+    """Record or compare the service. A dry run leaves the change unverified."""
+    fleet, host = db.fleet, db.host.dry_run if dry_run else db.host
+    fleet.service = _run(
+        db, host, state=state, backup_dir=fleet.backup_dir, announced=db.announced, accept=fleet.accept
+    )

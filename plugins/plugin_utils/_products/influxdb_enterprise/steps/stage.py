@@ -1,0 +1,58 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stages the packages, and saves the backup and the baseline, before any node of the cluster changes."""
+
+from __future__ import annotations
+
+import posixpath
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from ...influxdb.arguments import files_of_service
+from ...influxdb.steps import data
+from ..node import host_of, started_uniform
+from ..scope import ClusterNode
+from .service import predict_service
+
+
+def stage_packages(db: ClusterNode) -> None:
+    data.save_earlier_verdict(db)
+    packages.stage_packages(db.fleet, db.node["package"]["name"], db.node["version"])
+    if not db.node["resume"]:
+        predict_service(db, db.fleet.new_package)
+
+
+def full_backup_options(db: ClusterNode, directory: str) -> Facts:
+    """Return the options of influxdb_cluster_backup, or {} unless a full backup is requested and this is the meta leader."""
+    if db.backup != "full" or not db.node["leads"]:
+        return {}
+    return {
+        **db.api,
+        "host": host_of(db.node["member"]),
+        "validate_certs": db.validate_certs,
+        "dest": f"{directory}/data",
+        "program": db.fleet.binary and f"{posixpath.dirname(db.fleet.binary)}/influxd-ctl",
+    }
+
+
+def back_up_files(db: ClusterNode) -> None:
+    """Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline."""
+    fleet, is_fresh = db.fleet, not db.node["resume"]
+    copies = db.host.call(
+        "node_copies",
+        paths=files_of_service(db.node),
+        dest=f"{fleet.backup_dir}/files",
+        attempt=fleet.run.id if is_fresh and started_uniform(db.nodes) else None,
+    )
+    db.copied = {"bytes": copies["bytes"], "files": len(copies["files"])}
+    db.full_backup = full_backup_options(db, fleet.backup_dir) if is_fresh else {}
+
+
+def save_baseline(db: ClusterNode) -> None:
+    if db.host.stat(f"{db.fleet.backup_dir}/fingerprint.json")["stat"]["exists"]:
+        data.inspect_snapshots(db, db.fleet.backup_dir)
+    else:
+        data.save_baseline(db)

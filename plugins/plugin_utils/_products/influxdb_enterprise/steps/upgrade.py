@@ -1,0 +1,87 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks the cluster once more, and changes a node's version."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from ...influxdb.verification import snapshot_option
+from ..indexes import storage
+from ..node import left_by_new, owned_directories, ready
+from ..scope import ClusterNode
+from .cluster import health_findings, query_cluster
+from .service import observe_service
+
+
+def require_healthy_cluster(db: ClusterNode) -> None:
+    """In a large cluster, preflight may have been hours ago."""
+    query_cluster(db)
+    require_no_blockers(db.fleet, health_findings(db, db.fleet.plan_node["to"]))
+
+
+def record_backup(db: ClusterNode) -> None:
+    fleet, dumped = db.fleet, db.variables["__influxdb_enterprise_backup"]
+    if not db.node["resume"]:
+        observe_service(db, "recorded")
+    fleet.backup = {
+        "kind": "full" if db.backup == "full" and db.node["leads"] else "metadata",
+        "path": fleet.backup_dir,
+        "bytes": db.copied["bytes"] + dumped.get("bytes", 0),
+        "files": db.copied["files"],
+        "verified": True,
+        "snapshot": db.data_check.get("snapshot", {}) if db.uses_snapshot else {},
+    }
+    fleet.phase_detail = "configuration and metadata copied; the cluster is healthy"
+
+
+def swap_options(db: ClusterNode) -> Facts:
+    """Return the options of node_swap that an upgrade and its rollback share."""
+    node, old, new = db.node, db.fleet.plan_node["from"], db.fleet.plan_node["to"]
+    return {
+        "service": node["service"]["name"],
+        "preserve": [node["config_path"]],
+        "keep": [node["settings"]["meta_dir"]],
+        "folders": owned_directories(node),
+        "storage": storage(node, old, new, db.compaction_guard) or None,
+        "left_by_new": left_by_new(node, old, new) + db.unknown_shards,
+        "snapshot": snapshot_option(node) if db.uses_snapshot else None,
+        "ready": ready(node, new, db.ready_timeout),
+        "rollback_ready": ready(node, old, db.ready_timeout),
+    }
+
+
+def swap(db: ClusterNode) -> None:
+    restores_metadata = not db.is_data_node and db.rewrites_metadata  # the old version cannot read the new metadata
+    packages.swap_to_new(
+        db.fleet,
+        **swap_options(db),
+        put_back="always" if restores_metadata else "if_needed",
+        stop_first=restores_metadata,
+        keep_unit=db.node["keeps_unit"],
+    )
+
+
+def _disable_rollback(db: ClusterNode) -> None:
+    db.fleet.safe_state = (
+        f"The node stays on {db.fleet.plan_node['to']} and no further node is changed. Fix the cause and run again to resume,"
+        f" or run the playbook dbfleet.upgrade.rollback.{' Until then, the node stays drained.' if db.node['out'] else ''}"
+    )
+
+
+def require_new_version(db: ClusterNode) -> None:
+    """No automatic rollback follows from here on: another restart would not help a cluster that waits for something."""
+    if db.fleet.swap["outcome"] not in ("swapped", "unchanged"):
+        raise FleetError(db.fleet.swap["error"])
+    _disable_rollback(db)
+
+
+def record_downtime(db: ClusterNode) -> None:
+    _disable_rollback(db)  # the node is no longer drained
+    db.fleet.phase_detail = f"{db.fleet.plan_node['to']} serves, down for {downtime(db.fleet.swap)}"
