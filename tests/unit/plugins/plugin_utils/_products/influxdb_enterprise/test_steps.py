@@ -1,0 +1,248 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The decisions in the steps of the roles influxdb_enterprise and influxdb_rebalance."""
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.scope import ClusterNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.steps import (
+    cluster,
+    preflight,
+    rebalance,
+    rollback,
+    traffic,
+    upgrade,
+    verification,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb_enterprise.test_node import (
+    known,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+MEMBER = {"id": 4, "kind": "data", "address": "a:8088", "tcp_address": "a:8088", "version": "1.2.4-c1.2.5"}
+HEALTHY = {"members": [MEMBER], "problems": [], "shards": []}
+PACKAGE = {"path": "/old.deb", "name": "influxdb-data", "version": "1.1.5", "sha256": "00"}
+BALANCERS = [{"stats_url": f"http://lb{number}/stats", "backend": "influxdb"} for number in (1, 2)]
+ENABLED = {"server": {"out": False}, "others_up": ["b"]}
+FAILED = {"failed": True, "msg": "It failed"}
+
+
+def record(kind="data", **changes):
+    own = {"names": ["a"], "member": MEMBER, "installed": "1.2.4-c1.2.5", "processes": [], "state_dir": "/state"}
+    return {**known(kind), **own, **changes}
+
+
+def node(results=None, own=None, together=False, **variables):
+    """Return the host a of a cluster with b, in a change from 1.1.5 to 1.2.5."""
+    waves = {"a": 1, "b": 1 if together else 2}
+    plan = [{"name": name, "cluster": "a", "state": "upgrade", "wave": wave} for name, wave in waves.items()]
+    defaults = {
+        "run": {"fleet_asked_hosts": ["a", "b"], "fleet_planning": {"plan": {"nodes": plan}}},
+        "others": {"b": {"fleet_cluster": "a"}},
+        "groups": {"all": ["a", "b"]},
+        "influxdb_enterprise_node": own or record(),
+        "fleet_state_dir": "/state",
+        "fleet_plan_node": {"from": "1.1.5", "to": "1.2.5", "backup_id": "id", "state": "upgrade"},
+        "fleet_old_package": PACKAGE,
+        "fleet_new_package": PACKAGE,
+    }
+    return scripted(ClusterNode, results, **{**defaults, **variables})
+
+
+@pytest.mark.parametrize(
+    ("kind", "info", "seconds"),
+    [
+        ("data", HEALTHY, 120),
+        ("data", {**HEALTHY, "problems": [{"id": "member-silent", "message": "b is down", "members": ["b"]}]}, 0),
+        ("data", FAILED, 0),
+        ("meta", HEALTHY, 0),
+    ],
+)
+def test_queues_are_awaited_only_if_they_can_drain(monkeypatch, kind, info, seconds):
+    monkeypatch.setattr(cluster.checks, "preflight", lambda *_arguments: [])
+    db, modules = node({"influxdb_hinted_handoff_info": {}}, record(kind), influxdb_enterprise_cluster_info=info)
+    cluster.health_findings(db, "1.2.5")
+    [query] = modules.arguments("influxdb_hinted_handoff_info")
+    assert (query["stall_timeout"], query["looks"], query["delegate"]) == (seconds, 1, "localhost")
+
+
+def test_the_queues_for_a_restarted_node_must_drain():
+    db, modules = node({"influxdb_hinted_handoff_info": FAILED}, influxdb_enterprise_cluster_info=HEALTHY)
+    with pytest.raises(FleetError, match="It failed"):
+        cluster.wait_for_handoff(db)
+    [query] = modules.arguments("influxdb_hinted_handoff_info")
+    assert (query["stall_timeout"], query["node_id"]) == (3600, 4)
+
+
+def test_the_wait_for_a_version_ends_with_its_reason(monkeypatch):
+    monkeypatch.setattr(cluster.time, "sleep", lambda _seconds: None)
+    db, modules = node({"influxdb_cluster_info": HEALTHY}, influxdb_enterprise_settle_limit=5, fleet_serving="1.1.5")
+    with pytest.raises(FleetError, match=r"a:8088 runs 1\.2\.5\. Expected: 1\.1\.5"):
+        cluster.wait_for_version(db)
+    assert len(modules.calls) == 3
+
+
+def test_a_shared_secret_replaces_the_password_only_for_the_meta_nodes():
+    secrets = {"influxdb_enterprise_shared_secret": "s", "influxdb_enterprise_admin_password": "p"}
+    db, modules = node({"influxdb_cluster_info": HEALTHY}, **secrets)
+    cluster.query_cluster(db)
+    [query] = modules.arguments("influxdb_cluster_info")
+    assert (query.get("password"), query["shared_secret"], query["data_password"]) == (None, "s", "p")
+
+
+def test_recovery_does_not_depend_on_the_cluster():
+    db, modules = node({}, record("meta"), direction="recover")
+    preflight.preflight(db)
+    assert modules.calls == []
+
+
+def test_the_marker_precedes_the_drain():
+    db, modules = node({"haproxy_server": ENABLED, "node_note": {}}, influxdb_enterprise_balancers=BALANCERS[:1])
+    traffic.drain(db)
+    assert [(name, one["dry_run"]) for name, one in modules.calls] == [
+        ("haproxy_server", True),
+        ("node_note", False),
+        ("haproxy_server", False),
+    ]
+
+
+@pytest.mark.parametrize(
+    "case",
+    [{"together": True}, {"direction": "recover"}, {"fleet_failure": {"status": "failed"}}, {"own": record("meta")}],
+)
+def test_no_drain(case):
+    db, modules = node(influxdb_enterprise_balancers=BALANCERS, **case)
+    traffic.drain(db)
+    assert modules.calls == []
+
+
+def test_a_balancer_that_fails_leaves_the_marker_and_does_not_affect_the_others():
+    db, modules = node({"haproxy_server": [FAILED, {}]}, record(out=BALANCERS), influxdb_enterprise_balancers=BALANCERS)
+    with pytest.raises(FleetError, match="It failed"):
+        traffic.undrain(db)
+    assert modules.names == ["haproxy_server"] * 2
+    assert db.node["out"] == BALANCERS
+
+
+@pytest.mark.parametrize(
+    ("failure", "resume", "out"),
+    [({}, None, []), ({"outcome": "failed"}, None, BALANCERS), ({}, {"id": "id"}, BALANCERS)],
+)
+def test_only_an_unchanged_node_is_undrained_after_a_failure(failure, resume, out):
+    variables = {"influxdb_enterprise_balancers": BALANCERS, "ansible_failed_result": {**FAILED, **failure}}
+    db, _modules = node({"haproxy_server": {}, "file": {}}, record(out=BALANCERS, resume=resume), **variables)
+    with pytest.raises(FleetError, match="It failed"):
+        traffic.undrain_unchanged(db)
+    assert db.node["out"] == out
+
+
+def test_a_node_whose_service_differs_stays_drained():
+    db, modules = node({"node_service": {"objection": "A port is closed"}}, record(out=BALANCERS))
+    with pytest.raises(FleetError, match="A port is closed"):
+        traffic.return_to_balancers(db)
+    assert [(name, one["dry_run"]) for name, one in modules.calls] == [("node_service", True)]
+
+
+def test_only_a_running_new_version_disables_the_rollback():
+    db, _modules = node(fleet_swap={"outcome": "restored", "error": "It did not start"})
+    with pytest.raises(FleetError, match="It did not start"):
+        upgrade.require_new_version(db)
+    assert not db.fleet.safe_state
+    db, _modules = node(own=record(out=BALANCERS), fleet_swap={"outcome": "swapped"})
+    upgrade.require_new_version(db)
+    assert db.fleet.safe_state.endswith("rollback. Until then, the node stays drained.")
+
+
+@pytest.mark.parametrize(("kind", "put_back"), [("meta", "always"), ("data", "if_needed")])
+def test_a_meta_node_keeps_metadata_that_the_new_version_rewrites(kind, put_back):
+    db, modules = node({"node_swap": {}}, record(kind))
+    upgrade.swap(db)
+    [swap] = modules.arguments("node_swap")
+    assert (swap["put_back"], swap["stop_first"]) == (put_back, kind == "meta")
+
+
+@pytest.mark.parametrize(("old", "rewritten"), [("1.1.5", True), ("1.2.0", False)])
+def test_a_rollback_to_earlier_metadata_takes_no_new_fingerprint(monkeypatch, old, rewritten):
+    calls = []
+    monkeypatch.setattr(rollback.data, "save_rollback_baseline", lambda _db, may_query: calls.append(may_query))
+    db, _modules = node({"node_package": PACKAGE}, fleet_plan_node={"from": old, "to": "1.2.5", "backup_id": "id"})
+    rollback.prepare_rollback(db)
+    assert (calls, db.awaits_metadata) == ([not rewritten], rewritten)
+
+
+def test_a_rollback_moves_the_shards_that_the_restored_metadata_lacks():
+    shards = {"shards": [{"database": "since", "policy": "autogen", "id": 9}]}
+    db, modules = node({"influxdb_cluster_info": HEALTHY, "influxdb_shard_info": shards, "node_swap": {}})
+    rollback.find_unknown_shards(db)
+    rollback.restore(db)
+    [swap] = modules.arguments("node_swap")
+    assert [one["pattern"] for one in swap["left_by_new"]][-2:] == ["since/autogen/9"] * 2
+    assert swap["stop_first"]
+
+
+def test_a_cluster_that_did_not_stop_is_started_again():
+    db, modules = node({"service": {}}, ansible_failed_result=FAILED)
+    with pytest.raises(FleetError, match=r"^It failed\. 1\.2\.5 was started again\.$"):
+        rollback.restart_new_version(db)
+    assert modules.arguments("service")[0]["state"] == "started"
+
+
+def test_another_data_node_is_compared_by_its_own_record_and_gets_only_the_result(monkeypatch):
+    other = record(state_dir="/other", address={"host": "b", "port": 9086})
+    seen = []
+
+    def compare(db, directory):
+        seen.append((db.api["host"], directory, db.fleet.verify_level))
+        return {"differences": ["cpu"]}
+
+    monkeypatch.setattr(verification.data, "compare", compare)
+    others = {"b": {"influxdb_enterprise_node": other, "fleet_verify_level": "metadata"}}
+    db, _modules = node(others=others, influxdb_enterprise_change={"host": "b", "id": "old"})
+    verification.compare_data_node(db)
+    assert seen == [("b", "/other/backup/old", "points")]
+    assert db.host.facts == {"fleet_fingerprint": {"differences": ["cpu"]}}
+
+
+def test_another_data_node_is_marked_by_its_own_comparison():
+    others = {"b": {"influxdb_enterprise_node": record(), "fleet_fingerprint": {"differences": ["cpu"]}}}
+    own = {"level": "points", "differences": []}
+    db, modules = node(others=others, influxdb_enterprise_change={"host": "b", "id": "id"}, fleet_fingerprint=own)
+    verification.mark_data_node(db)
+    assert modules.calls == []
+
+
+def test_replicas_are_compared_since_the_oldest_baseline_unless_a_node_lost_data():
+    differs = {**FAILED, "comparison": {"differences": ["shard 1"]}}
+    results = {"stat": {"stat": {"mtime": -5}}, "influxdb_cluster_info": differs, "node_service": {}}
+    db, modules = node(results, influxdb_enterprise_cluster_info=HEALTHY)
+    with pytest.raises(FleetError, match="It failed"):
+        verification.compare_replicas_and_service(db)
+    assert modules.arguments("influxdb_cluster_info")[0]["compare_since"] == -5
+    assert db.fleet.fingerprint == differs["comparison"]
+
+    others = {"b": {"fleet_cluster": "a", "fleet_fingerprint": {"differences": ["cpu"]}}}
+    db, modules = node(results, others=others, influxdb_enterprise_cluster_info=HEALTHY)
+    verification.compare_replicas_and_service(db)
+    assert modules.names == ["node_service"]
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_rebalance_plan_is_a_change_only_in_check_mode(check_mode):
+    planned = {"truncated": [], "plan": [], "data_nodes": {}, "without_room": [7]}
+    results = {"influxdb_cluster_info": {"members": [], "meta_nodes": []}, "influxdb_cluster_rebalance": planned}
+    db, modules = scripted(
+        rebalance.Rebalance, results, check_mode=check_mode, ansible_play_hosts_all=["a"], fleet_cluster=""
+    )
+    rebalance.plan(db)
+    assert modules.arguments("influxdb_cluster_rebalance")[0]["dry_run"] is not check_mode
+    with pytest.raises(FleetError, match="these shards: 7"):
+        rebalance.require_disk_space(db)
+
+
+def test_only_the_first_host_of_a_cluster_rebalances():
+    db, modules = scripted(rebalance.Rebalance, others={"b": {}}, ansible_play_hosts_all=["b", "a"], fleet_cluster="")
+    rebalance.plan(db)
+    assert (modules.calls, db.summary) == ([], [])
