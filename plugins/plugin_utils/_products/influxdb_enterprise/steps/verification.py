@@ -30,7 +30,7 @@ class VerifiedNode(ClusterNode):
         return self.host.hostvars[self.variables["influxdb_enterprise_change"]["host"]]
 
     @property
-    def node(self) -> Any:  # type: ignore[override]
+    def node(self) -> Any:
         return self.facts["influxdb_enterprise_node"]
 
     @property

@@ -45,6 +45,7 @@ def node(results=None, own=None, together=False, **variables):
         "groups": {"all": ["a", "b"]},
         "influxdb_enterprise_node": own or record(),
         "fleet_state_dir": "/state",
+        "fleet_target_version": "1.2.5",
         "fleet_plan_node": {"from": "1.1.5", "to": "1.2.5", "backup_id": "id", "state": "upgrade"},
         "fleet_old_package": PACKAGE,
         "fleet_new_package": PACKAGE,
