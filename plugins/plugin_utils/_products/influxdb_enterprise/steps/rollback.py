@@ -29,7 +29,8 @@ def prepare_rollback(db: ClusterNode) -> None:
     fleet.serving = fleet.plan_node["from"]
     packages.locate_rollback_package(fleet, db.node["package"]["name"])
     if db.is_data_node:
-        data.save_rollback_baseline(db, may_query=not db.rewrites_metadata)  # or the earlier metadata is restored
+        # While versions are mixed only metadata queries are reliable, and some rollbacks restore the earlier metadata.
+        data.save_rollback_baseline(db, may_query=not db.rewrites_metadata)
     if fleet.direction == "rollback" and not db.node["resume"]:
         observe_service(db, "recorded")
     db.stops_cluster = db.changes_at_once
