@@ -38,31 +38,32 @@ _value:
 
 FUNCTIONS = {
     "_deprecated.functions": ("behind", "turn"),
+    "_deprecated.influxdb_legacy": ("preflight",),
     "_products.influxdb_legacy.node": (
         "address",
-        "asked",
+        "asked=add_server_info",
         "cluster_of",
-        "kept",
-        "kept_paths",
-        "looked_at",
+        "kept=rollback_state",
+        "kept_paths=backup_paths",
+        "looked_at=configured",
         "quiet_config",
         "ready",
         "summary",
         "swap_due",
-        "timed",
+        "timed=with_downtime",
     ),
-    "_products.influxdb_legacy.preflight": ("preflight",),
-    "_products.influxdb_legacy.rollback": ("absent", "lost_on_the_way_back"),
-    "_products.influxdb_legacy.verification": ("compared", "is_proved", "not_all_migrated", "valid_proofs"),
-    "_node.changes": (
-        "downtime",
-        "read_note",
-        "swaps",
+    "_products.influxdb_legacy.rollback": ("absent=resume_findings", "lost_on_the_way_back=rollback_findings"),
+    "_products.influxdb_legacy.verification": (
+        "compared=comparison",
+        "is_proved=has_verified_migration",
+        "not_all_migrated",
+        "valid_proofs=valid_records",
     ),
+    "_node.changes": ("downtime", "read_note", "swaps"),
     "_products.influxdb_legacy.spaces": (
         "in_order_of_creation",
-        "not_as_wished",
-        "wished",
+        "not_as_wished=space_differences",
+        "wished=planned_spaces",
     ),
 }
 

@@ -215,6 +215,8 @@ UNABLE = (
 """Lets the new release start never."""
 
 
+@pytest.mark.sample
+@pytest.mark.smoke
 def test_a_release_that_cannot_start_on_one_node_leaves_all_on_the_old_one(small: Callable[..., Legacy]) -> None:
     two = small(2)
     before = two.holdings()

@@ -35,8 +35,7 @@ BATCH = 200
 UP_TO_THE_STOP = tuple(
     task("influxdb_legacy", name)
     for name in (
-        "Read the configuration that is now in place",
-        "Record the start of the downtime",
+        "Place the temporary configuration",
         "Restart one member at a time",
         "Stop the server",
         "Swap the package",

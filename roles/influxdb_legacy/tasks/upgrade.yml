@@ -1,62 +1,104 @@
 ---
-- name: Require all members to be backed up
-  ansible.builtin.include_role:
-    name: dbfleet.upgrade.fleet
-    tasks_from: together
-    rolespec_validate: false
-  vars:
-    fleet_step: backed up
+- name: Write the upgrade marker
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.begin}
 
-- name: Read the original configuration
-  ansible.builtin.include_tasks: read_original_config.yml
-
-- name: Mark the change as unfinished
-  ansible.builtin.include_tasks: mark.yml
-
-- name: Enable rollback
-  ansible.builtin.set_fact:
-    influxdb_legacy_stopped: "{{ 0 if influxdb_legacy_node.resume else now().timestamp() }}"
-    fleet_swap: {outcome: begun, downtime: null, steps: [], notes: [], error: ""}
-
+# 0.7 acknowledges a write once it is in the WAL, and stops without applying it. It does so at its next start, but 0.8 never does.
 - name: Turn clients away and apply the writes that 0.7 has acknowledged
-  ansible.builtin.include_tasks: apply_wal.yml
-  when:
-    - influxdb_legacy_migrates | bool
-    - influxdb_legacy_members | map('extract', hostvars, ['influxdb_legacy_node', 'may_have_served']) | reject | length == 0
+  when: influxdb_legacy_procedure.applies_wal
+  block:
+    - name: Copy a single node's unchanging files while clients are still served
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.precopy}
+
+    - name: Restart 0.7 without clients
+      block:
+        - name: Place the temporary configuration
+          dbfleet.upgrade.fleet_step: {step: influxdb_legacy.turn_clients_away}
+
+        # A member sends the writes for the others only to those that are up. It responds after it has applied its WAL.
+        - name: Restart one member at a time
+          ansible.builtin.include_tasks: restart.yml
+          loop: "{{ influxdb_legacy_procedure.members }}"
+          loop_control:
+            loop_var: __influxdb_legacy_member
+          when: __influxdb_legacy_member == inventory_hostname
+      always:
+        - name: Put the original configuration back for the next start
+          dbfleet.upgrade.fleet_step: {step: influxdb_legacy.restore_config}
+
+    - name: Record that the WAL is applied
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_wal_applied}
+
+    - name: Require all members to have applied their WAL
+      dbfleet.upgrade.fleet_step: {step: fleet.wait_for_cluster}
+      vars:
+        fleet_step: WAL applied
+
+- name: Stop every node of the cluster
+  ansible.builtin.include_tasks: stop.yml
+  when: influxdb_legacy_procedure.stops
 
 - name: Swap the package
-  ansible.builtin.include_tasks: swap.yml
-  when: influxdb_legacy_node | dbfleet.upgrade.influxdb_legacy('swap_due', fleet_plan_node)
-
-- name: Record the completed step
-  ansible.builtin.set_fact:
-    fleet_steps: "{{ fleet_steps + ['changed'] }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.swap}
 
 - name: Require all members to run the new version
-  ansible.builtin.include_role:
-    name: dbfleet.upgrade.fleet
-    tasks_from: together
-    rolespec_validate: false
+  dbfleet.upgrade.fleet_step: {step: fleet.wait_for_cluster}
   vars:
     fleet_step: changed
 
+# The new version listens on a temporary port until the shard spaces exist.
 - name: Create the shard spaces and admit clients
-  ansible.builtin.include_tasks: admit_clients.yml
-  when: influxdb_legacy_migrates | bool
+  when: influxdb_legacy_procedure.migrates
+  block:
+    - name: Plan the shard spaces on the first node
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.plan_spaces}
+
+    - name: Create the shard spaces, the least specific first
+      dbfleet.upgrade.influxdb_shard_space:
+        database: "{{ item.databases }}"
+        name: "{{ item.name }}"
+        regex: "{{ item.regex }}"
+        retention_policy: "{{ item.retentionPolicy }}"
+        shard_duration: "{{ item.shardDuration }}"
+        replication_factor: "{{ item.replicationFactor }}"
+        split: "{{ item.split }}"
+      loop: "{{ influxdb_legacy_spaces_to_create }}"
+      loop_control:
+        label: "{{ item.name }} ({{ item.regex }})"
+      module_defaults:
+        group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
+
+    - name: Require the planned spaces in the planned order
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.verify_spaces}
+
+    - name: Require the shard spaces on all members, and disable automatic rollback
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback}
+
+    - name: Restore the original configuration
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.admit_clients}
+
+    - name: Restart with the original configuration
+      ansible.builtin.include_tasks: restart.yml
+      when: influxdb_legacy_restarts
 
 - name: Record the downtime
-  ansible.builtin.set_fact:
-    fleet_swap: "{{ fleet_swap | dbfleet.upgrade.influxdb_legacy('timed', influxdb_legacy_stopped | float, now().timestamp()) }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_downtime}
+
+- name: Read the database names from the baseline
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.read_databases}
+  when: influxdb_legacy_procedure.migrates
 
 - name: Migrate the shards of 0.7
-  ansible.builtin.include_tasks: migrate.yml
-  when: influxdb_legacy_migrates | bool
+  dbfleet.upgrade.influxdb_migrate_data:
+    data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
+    log_file: "{{ influxdb_legacy_node.settings.log_file }}"
+    pause: "{{ influxdb_legacy_pause }}"
+    skip_unmigratable: true  # preflight refuses those that have points
+    stall_timeout: "{{ influxdb_legacy_migration_timeout }}"
+    databases: "{{ influxdb_legacy_databases }}"
+  register: __influxdb_legacy_migration
+  when: influxdb_legacy_procedure.migrates
+  module_defaults:
+    group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
 
 - name: Record the upgrade result
-  ansible.builtin.set_fact:
-    fleet_phase_detail: "{{ fleet_plan_node.to }} is running, downtime {{ fleet_swap | dbfleet.upgrade.influxdb_legacy('downtime') }}{{
-      __influxdb_legacy_migrated if influxdb_legacy_migrates | bool else '' }}"
-    fleet_steps: "{{ fleet_steps + ['upgraded'] }}"
-  vars:
-    __influxdb_legacy_count: "{{ __influxdb_legacy_migration.progress.shards_done | default(0) }}"
-    __influxdb_legacy_migrated: ", {{ __influxdb_legacy_count }} {{ 'shard' if __influxdb_legacy_count | int == 1 else 'shards' }} migrated"
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_upgraded}

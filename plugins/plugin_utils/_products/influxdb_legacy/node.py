@@ -28,11 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
 
-from .config import (
-    inputs,
-    quiet,
-    settings,
-)
+from .config import inputs, quiet, settings
 
 SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
 MIGRATES = "influxdb_legacy"
@@ -54,7 +50,7 @@ class LegacyNode(Node):
     api: Facts  # the reason and message of that failure
 
 
-def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
+def configured(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
     """Return node_info's result with the effective settings and any unfinished upgrade. config and note are slurp results."""
     resume = unfinished(info, SWAP_ID)
     if marker := read_note(note):
@@ -83,7 +79,7 @@ def looked_at(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequ
     return node
 
 
-def asked(node: LegacyNode, result: Facts) -> LegacyNode:
+def add_server_info(node: LegacyNode, result: Facts) -> LegacyNode:
     """Add the result of influxdb_legacy_info, which may have failed."""
     if "version" not in result or "metadata" not in result:
         return {**node, "server": None, "api": {"reason": result.get("reason"), "message": result.get("msg")}}
@@ -123,7 +119,7 @@ def ready(api: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any
     return {**probe, **trust} if api["ssl"] and any(trust.values()) else probe
 
 
-def kept_paths(node: LegacyNode, path_id: str, kind: str) -> list[str]:
+def backup_paths(node: LegacyNode, path_id: str, kind: str) -> list[str]:
     """Return the directories that the swap copies and every rollback restores, smallest first.
 
     0.8 opens old shards for writing, so hard links would not protect them. none-acknowledged omits the shards.
@@ -159,7 +155,7 @@ def _shard_bytes(node: LegacyNode) -> int:
     return sum(shard["bytes"] for shard in node["server"]["storage"][kind])
 
 
-def kept(node: LegacyNode) -> Recovery:
+def rollback_state(node: LegacyNode) -> Recovery:
     """Return the unfinished and the last finished change, for recover and rollback."""
     node = {**node, "version": node["installed"]}
     return recovery(node, SWAP_ID)
@@ -178,7 +174,7 @@ def cluster_of(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
     return [host for host in hosts if clusters[host] == clusters.get(name, name)] or [name]
 
 
-def timed(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
+def with_downtime(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
     """Set the downtime from the stop until clients are admitted. stopped is 0 if unknown."""
     return {**swap, "downtime": round(now - stopped, 2) if stopped else None}
 

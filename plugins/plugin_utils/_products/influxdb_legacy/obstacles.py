@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 from .node import LegacyNode
-from .spaces import Space, wished
+from .spaces import Space, planned_spaces
 
 FILES_PER_SHARD = 4
 """LevelDB keeps its lock, its manifest and two logs open."""
@@ -56,7 +56,7 @@ def check_open_files(node: LegacyNode, result: Facts, given: Facts, limits: str)
     limit = OPEN_FILES.search(limits)
     if not limit or "migration" not in result:
         return
-    spaces = wished(node["server"]["metadata"]["databases"], given, node["settings"])
+    spaces = planned_spaces(node["server"]["metadata"]["databases"], given, node["settings"])
     shards = _new_shards(node["server"], result["migration"]["contents"], spaces, given) + len(
         node["server"]["storage"]["old_shards"]
     )
@@ -68,7 +68,7 @@ def check_open_files(node: LegacyNode, result: Facts, given: Facts, limits: str)
 
 
 def _new_shards(server: Facts, contents: Facts, spaces: Mapping[str, Sequence[Space]], given: Facts) -> int:
-    """Estimate this node's shards. Any of the requested spaces may get series, while the derived ones are told by name."""
+    """Estimate this node's shards. Any of the requested spaces may get series, while the derived ones are identified by name."""
     spans = {shard["id"]: (shard["start"], shard["end"]) for shard in server["shards"]}
     slots = {}
     for number, pairs in contents.items():

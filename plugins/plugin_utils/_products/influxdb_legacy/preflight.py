@@ -21,22 +21,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
-from .config import (
-    check_settings,
-)
+from .config import check_settings
 from .inputs import check_inputs
-from .node import (
-    MIGRATES,
-    LegacyNode,
-    is_08,
-    kept_paths,
-)
-from .obstacles import (
-    check_data,
-    check_open_files,
-)
+from .node import MIGRATES, LegacyNode, backup_paths, is_08
+from .obstacles import check_data, check_open_files
 from .spaces import check_spaces
-from .verification import is_proved
+from .verification import has_verified_migration
 
 NEW_DATA = 1.2
 """Required free space as a multiple of the old shards' size."""
@@ -48,9 +38,8 @@ DF_LINE = re.compile(r"\s[0-9]+\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/"
 def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     """Return the findings before an upgrade.
 
-    requested: name (of the host), given (shard spaces), pause, forks, room (result of df -Pk), now (Unix time), proofs (paths of
-    verification records), way_back (the rollback package), data and limits (see obstacles.py). ansible-core 2.16 passes numbers
-    as strings.
+    requested: name (of the host), given (shard spaces), pause, forks, df (result of df -Pk), now (Unix time), records (paths of
+    verification records), rollback_package (the rollback package), data and limits (see obstacles.py).
     """
     found = [*_check_service(node), *check_config(node)]
     resume = node["resume"]
@@ -60,20 +49,20 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
         found.append(_api_failure(node))
     if resume or found or same(node["version"], target):
         return found
-    found += [*_check_cluster(node, int(requested["forks"])), *rollback_package_findings(requested["way_back"])]
+    found += [*_check_cluster(node, int(requested["forks"])), *rollback_package_findings(requested["rollback_package"])]
     found += check_inputs(node.get("inputs", ()), node["version"], target)
     config_findings = check_settings(node["settings"])
     if is_08(node["version"]):  # only the layout matters, for finding the shards
         return [
             *found,
             *(one for one in config_findings if one["id"] == "layout"),
-            *_check_migration(node, requested["proofs"]),
+            *_check_migration(node, requested["records"]),
         ]
     found += [
         *config_findings,
         *_check_storage(node),
-        *_check_disk_space(node, requested["room"]),
-        *_check_mounts(node, requested["room"]),
+        *_check_disk_space(node, requested["df"]),
+        *_check_mounts(node, requested["df"]),
         *_check_pause(requested["pause"]),
         *_check_spaces(node, requested),
     ]
@@ -194,7 +183,7 @@ def _check_storage(node: LegacyNode) -> Iterator[Finding]:
 def _check_mounts(node: LegacyNode, df: Facts) -> Iterator[Finding]:
     """A rollback renames these directories, which is impossible for a mount point."""
     lines = df.get("stdout_lines") or []
-    found = [path for path in kept_paths(node, MIGRATES, "copy") if any(line.endswith(f" {path}") for line in lines)]
+    found = [path for path in backup_paths(node, MIGRATES, "copy") if any(line.endswith(f" {path}") for line in lines)]
     if found:
         yield finding(
             "mount-point",
@@ -251,7 +240,7 @@ def _check_spaces(node: LegacyNode, requested: Facts) -> list[Finding]:
     )
 
 
-def _check_migration(node: LegacyNode, proofs: Sequence[str]) -> Iterator[Finding]:
+def _check_migration(node: LegacyNode, records: Sequence[str]) -> Iterator[Finding]:
     """0.8.4 and later cannot migrate, so nothing of 0.7 may be left."""
     old = node["server"]["storage"]["old_shards"]
     unmarked = [shard["id"] for shard in old if not shard["marked"]]
@@ -262,7 +251,7 @@ def _check_migration(node: LegacyNode, proofs: Sequence[str]) -> Iterator[Findin
             f"The server has {plural(len(unmarked), 'unmigrated shard')} of 0.7 ({some(unmarked)}), and 0.8.4 and later cannot migrate",
             "migrate them with 0.8.3 first (module influxdb_migrate_data)",
         )
-    elif old and not is_proved(proofs):
+    elif old and not has_verified_migration(records):
         yield finding(
             "migration-unproved",
             "blocker",

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Installation,
     Product,
@@ -16,6 +15,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
     package_footprint,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from .scope import InfluxLegacy
+from .steps import backup, inspection, rollback, server, upgrade, verify
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -28,8 +30,41 @@ def footprint(facts: Facts) -> Iterator[str]:
 
 PRODUCT = Product(
     name="influxdb_legacy",
-    scope=ProductScope,
-    steps=(),
+    scope=InfluxLegacy,
+    steps=(
+        inspection.detect,
+        inspection.preflight,
+        backup.stage_packages,
+        backup.stage_config,
+        backup.back_up_files,
+        backup.take_baseline,
+        backup.store_baseline,
+        upgrade.begin,
+        upgrade.precopy,
+        upgrade.turn_clients_away,
+        server.restore_config,
+        upgrade.record_wal_applied,
+        server.require_stopped,
+        upgrade.swap,
+        upgrade.plan_spaces,
+        upgrade.verify_spaces,
+        upgrade.disable_rollback,
+        upgrade.admit_clients,
+        upgrade.record_downtime,
+        upgrade.read_databases,
+        upgrade.record_upgraded,
+        verify.verify_version,
+        verify.compare_data,
+        verify.require_same_data,
+        verify.compare_service,
+        verify.record_verified,
+        verify.clean_up,
+        rollback.prepare_rollback,
+        rollback.restore,
+        rollback.record_restored,
+        rollback.verify_old_version,
+        rollback.finish_rollback,
+    ),
     footprint=footprint,
     installations=[Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before="0.9.0")],
 )

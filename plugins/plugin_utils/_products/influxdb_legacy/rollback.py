@@ -25,7 +25,7 @@ from .node import LegacyNode, is_migration
 from .preflight import check_config
 
 
-def absent(node: LegacyNode, note: Facts, temporary: Sequence[Facts] = ()) -> list[Finding]:
+def resume_findings(node: LegacyNode, note: Facts, temporary: Sequence[Facts] = ()) -> list[Finding]:
     """Return the errors that keep a change from being resumed or rolled back.
 
     note: its cluster.json, or {}. temporary: while clients are kept out, the results of stat for the configuration and its staged copy.
@@ -60,7 +60,7 @@ def _temporary_edited(node: LegacyNode, files: Sequence[Facts]) -> list[Finding]
     ]
 
 
-def lost_on_the_way_back(node: LegacyNode, change: Change, seen: Facts) -> list[Finding]:
+def rollback_findings(node: LegacyNode, change: Change, seen: Facts) -> list[Finding]:
     """Return the findings about what rolling back a change would lose or alter.
 
     seen: first (the node reports for its cluster), copied (the swap's record, or {}), closed (clients are still kept out), old_shards

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import segment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import (
     EVERYTHING,
@@ -102,7 +102,9 @@ def derived(settings: Mapping[str, Any]) -> list[Space]:
     ]
 
 
-def wished(databases: Iterable[str], given: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, list[Space]]:
+def planned_spaces(
+    databases: Iterable[str], given: Mapping[str, Any], settings: Mapping[str, Any]
+) -> dict[str, list[Space]]:
     """Return each database's requested or derived spaces, with defaults filled in. Raises FleetError for a malformed list."""
     return {
         database: _completed(database, given[database]) if database in given else derived(settings)
@@ -231,10 +233,10 @@ def _error(check: Any, value: str) -> tuple[str, str] | None:
     try:
         check(value)
     except FleetError as error:
-        text = str(error).rstrip(".")
+        text = str(error)
         for name, server in NAMES:
             text = text.replace(name, server)
-        message, _mark, remedy = text.partition(". What to do: ")
+        message, remedy = split_remedy(text)
         return message, remedy
     return None
 
@@ -277,7 +279,7 @@ def in_order_of_creation(requested: Mapping[str, Sequence[Space]]) -> list[Space
     return [{**dict(space), "databases": sharing[place, space]} for place, space in sorted(sharing, key=itemgetter(0))]
 
 
-def not_as_wished(requested: Mapping[str, Sequence[Space]], shown: Sequence[Mapping[str, Any]]) -> list[str]:
+def space_differences(requested: Mapping[str, Sequence[Space]], shown: Sequence[Mapping[str, Any]]) -> list[str]:
     """Describe how the spaces from influxdb_shard_space_info differ from the requested ones. 7d equals 168h."""
     return [
         f"Database {database}: {difference}"

@@ -12,30 +12,22 @@ from collections.abc import Sequence
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    read_note,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    some,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
-from .node import (
-    SWAP_ID,
-    LegacyNode,
-    is_migration,
-)
+from .node import SWAP_ID, LegacyNode, is_migration
 
 
-def valid_proofs(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
+def valid_records(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
     """Return the paths of the slurped proved.json files to which the verdict rule has no objection."""
     return [file["source"] for file in files if not objection(read_note(file), accept)]
 
 
-def is_proved(proofs: Sequence[str]) -> bool:
+def has_verified_migration(records: Sequence[str]) -> bool:
     """Return whether a record belongs to a migration, and not to an abandoned attempt."""
-    ids = [posixpath.basename(posixpath.dirname(path)) for path in proofs]
+    ids = [posixpath.basename(posixpath.dirname(path)) for path in records]
     return any(SWAP_ID.match(id_) and is_migration(id_) for id_ in ids)
 
 
@@ -51,7 +43,7 @@ def not_all_migrated(node: LegacyNode) -> str:
     )
 
 
-def compared(before: Facts, result: Facts) -> Verification:
+def comparison(before: Facts, result: Facts) -> Verification:
     """Return the comparison record. before is the baseline fingerprint, result what the module returned for it."""
     if "content" in before:  # A stored baseline may have a password masked in everything but its content.
         content = unpack(dict(before))

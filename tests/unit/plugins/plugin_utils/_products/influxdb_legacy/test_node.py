@@ -101,7 +101,7 @@ REFUSED: dict[str, Any] = {
 }
 NOTE = {"id": "influxdb_legacy-0.7.3-0.8.3", "source": "0.7.3", "target": "0.8.3"}
 DIED: dict[str, Any] = {"id": NOTE["id"], "finished": False, "running": False}
-ROOM = """Filesystem     1024-blocks    Used Available Capacity Mounted on
+DF = """Filesystem     1024-blocks    Used Available Capacity Mounted on
 /dev/sda1        104857600 2097152 102760448       2% /srv"""
 
 
@@ -113,15 +113,15 @@ def df(text: str) -> dict[str, Any]:
     return {"stdout_lines": text.splitlines()}
 
 
-def looked_at(
+def configured(
     config: str = CONFIG, note: dict[str, Any] | None = None, hosts: tuple[str, ...] = ("db1",), **look: Any
 ) -> dict[str, Any]:
     noted = slurped(json.dumps(note)) if note else {"msg": "file not found"}
-    return influxdb_legacy.looked_at({**LOOK, **look}, slurped(config), PATH, noted, hosts)
+    return influxdb_legacy.configured({**LOOK, **look}, slurped(config), PATH, noted, hosts)
 
 
 def known(answer: dict[str, Any] | None = None, **changes: Any) -> dict[str, Any]:
-    return influxdb_legacy.asked(looked_at(**changes), ANSWER if answer is None else answer)
+    return influxdb_legacy.add_server_info(configured(**changes), ANSWER if answer is None else answer)
 
 
 def later(storage: dict[str, Any] | None = None, **changes: Any) -> dict[str, Any]:
@@ -143,18 +143,18 @@ def state(**changes: Any) -> dict[str, Any]:
     return {**LOOK["state"], **changes}
 
 
-def preflight(node: dict[str, Any], target: str = "0.8.3", **wish: Any) -> list[dict[str, str]]:
+def preflight(node: dict[str, Any], target: str = "0.8.3", **requested: Any) -> list[dict[str, str]]:
     usual = {
         "name": "db1",
         "given": {},
         "pause": "100ms",
         "forks": 5,
-        "room": df(ROOM),
+        "df": df(DF),
         "now": 1416441600,
-        "proofs": [],
-        "way_back": {"source": "cache", "version": "0.7.3"},
+        "records": [],
+        "rollback_package": {"source": "cache", "version": "0.7.3"},
     }
-    return legacy_preflight.preflight(node, target, {**usual, **wish})
+    return legacy_preflight.preflight(node, target, {**usual, **requested})
 
 
 def ids(findings: list[dict[str, str]]) -> list[tuple[str, str]]:
@@ -178,8 +178,8 @@ def test_the_server_knows_better_than_the_package_which_version_runs() -> None:
 
 
 def test_packager_suffix_is_not_part_of_the_version() -> None:
-    assert looked_at(package={**LOOK["package"], "upstream": "0.7.3-1"})["version"] == "0.7.3"
-    assert looked_at(package={"manager": "none"})["version"] == ""
+    assert configured(package={**LOOK["package"], "upstream": "0.7.3-1"})["version"] == "0.7.3"
+    assert configured(package={"manager": "none"})["version"] == ""
 
 
 @pytest.mark.parametrize(
@@ -193,7 +193,7 @@ def test_packager_suffix_is_not_part_of_the_version() -> None:
     ],
 )
 def test_a_configuration_that_cannot_be_used_is_reported_and_nothing_else(config: dict[str, Any], message: str) -> None:
-    node = influxdb_legacy.looked_at(LOOK, config, PATH, {}, ["db1"])
+    node = influxdb_legacy.configured(LOOK, config, PATH, {}, ["db1"])
     assert node["settings"] is None and message in node["config_error"]
     assert ids(preflight(node)) == [("config-unusable", "error")]
 
@@ -221,7 +221,7 @@ def test_a_configuration_that_cannot_be_used_is_reported_and_nothing_else(config
 def test_a_note_or_a_swap_that_did_not_end_is_taken_up(
     note: dict[str, Any] | None, swap: dict[str, Any] | None, expected: dict[str, str] | None
 ) -> None:
-    assert looked_at(note=note, state=state(swap=swap))["resume"] == expected
+    assert configured(note=note, state=state(swap=swap))["resume"] == expected
 
 
 @pytest.mark.parametrize("running", ["0.7.3", "0.8.3"])
@@ -313,12 +313,12 @@ RAFT, WAL, OLD, NEW = f"{DATA}/raft", f"{DATA}/wal", f"{DATA}/db/shard_db", f"{D
     ],
 )
 def test_what_the_rollback_needs_is_copied(path_id: str, kind: str, expected: list[str]) -> None:
-    assert influxdb_legacy.kept_paths(looked_at(), path_id, kind) == expected
+    assert influxdb_legacy.backup_paths(configured(), path_id, kind) == expected
 
 
 def test_a_directory_without_a_name_is_not_copied() -> None:
-    node = looked_at(CONFIG.replace(f'dir = "{WAL}"', ""))
-    assert influxdb_legacy.kept_paths(node, "influxdb_legacy_later", "copy") == [RAFT, NEW]
+    node = configured(CONFIG.replace(f'dir = "{WAL}"', ""))
+    assert influxdb_legacy.backup_paths(node, "influxdb_legacy_later", "copy") == [RAFT, NEW]
 
 
 def test_the_planner_gets_what_it_compares() -> None:
@@ -354,7 +354,7 @@ def test_the_disk_that_the_copies_need(node: dict[str, Any], kind: str, needed: 
 
 
 def test_architecture_comes_from_the_host_without_a_package() -> None:
-    found = influxdb_legacy.summary(looked_at(package={}), {}, "db1", 0, "copy")
+    found = influxdb_legacy.summary(configured(package={}), {}, "db1", 0, "copy")
     assert (found["arch"], found["package_manager"], found["package"], found["version"]) == ("amd64", "", None, "")
 
 
@@ -385,19 +385,19 @@ def test_architecture_comes_from_the_host_without_a_package() -> None:
 def test_the_last_change_is_the_one_that_brought_the_version(
     installed: str, backups: list[str], last: tuple[str, str, str] | None
 ) -> None:
-    node = looked_at(state=state(backups=backups), package={**LOOK["package"], "upstream": installed})
+    node = configured(state=state(backups=backups), package={**LOOK["package"], "upstream": installed})
     expected = dict(zip(("id", "source", "target"), last, strict=True)) if last else None
-    assert influxdb_legacy.kept(node) == {"unfinished": None, "last": expected, "locked": False}
+    assert influxdb_legacy.rollback_state(node) == {"unfinished": None, "last": expected, "locked": False}
 
 
 def test_a_change_under_way_is_what_recover_undoes() -> None:
     note = {**NOTE, "more": "that the engine does not read"}
-    node = looked_at(
+    node = configured(
         note=note,
         state=state(lock={"run": "r"}, backups=[NOTE["id"]]),
         package={**LOOK["package"], "upstream": "0.8.3"},
     )
-    found = influxdb_legacy.kept(node)
+    found = influxdb_legacy.rollback_state(node)
     assert (found["unfinished"], found["last"], found["locked"]) == (NOTE, NOTE, True)
 
 
@@ -422,7 +422,7 @@ SWAPPED: dict[str, Any] = {"id": NOTE["id"], "finished": True, "outcome": "swapp
 def test_the_version_is_changed_unless_this_very_swap_did(
     swap: dict[str, Any] | None, installed: str, due: bool
 ) -> None:
-    node = looked_at(state=state(swap=swap), package={**LOOK["package"], "upstream": installed})
+    node = configured(state=state(swap=swap), package={**LOOK["package"], "upstream": installed})
     assert influxdb_legacy.swap_due(node, PLANNED) is due
 
 
@@ -460,7 +460,7 @@ def test_a_host_outside_of_the_group_is_a_cluster_of_its_own() -> None:
     ],
 )
 def test_a_change_is_ended_by_the_nodes_that_began_it(nodes: list[str] | None, message: str | None) -> None:
-    found = legacy_rollback.absent(looked_at(hosts=("db1",)), {"nodes": nodes} if nodes else {})
+    found = legacy_rollback.resume_findings(configured(hosts=("db1",)), {"nodes": nodes} if nodes else {})
     assert [(one["id"], one["severity"], one["message"]) for one in found] == (
         [("cluster-members", "error", message)] if message else []
     )
@@ -479,8 +479,8 @@ def test_numbers_may_be_text() -> None:
 
 
 def test_a_node_of_0_8_with_a_verified_migration_has_none_either() -> None:
-    proof = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
-    assert preflight(later(), "0.8.8", proofs=[proof]) == []
+    record = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
+    assert preflight(later(), "0.8.8", records=[record]) == []
     assert preflight(later({**MIGRATED, "old_shards": []}), "0.8.8") == []
 
 
@@ -529,8 +529,8 @@ def test_no_answer_without_a_reason_is_an_error_too() -> None:
 
 def test_a_server_at_the_target_has_to_answer_and_is_asked_nothing_more() -> None:
     at_target = later({**MIGRATED, "raft": False, "old_shards": [old_shard(1)]})
-    assert preflight(at_target, way_back={}, forks=0, room={}) == []
-    assert ids(preflight(influxdb_legacy.asked(at_target, REFUSED))) == [("api-credentials", "error")]
+    assert preflight(at_target, rollback_package={}, forks=0, df={}) == []
+    assert ids(preflight(influxdb_legacy.add_server_info(at_target, REFUSED))) == [("api-credentials", "error")]
 
 
 @pytest.mark.parametrize(("target", "expected"), [("0.8.3", []), ("0.8.2", [("swap-unfinished", "error")])])
@@ -538,7 +538,7 @@ def test_a_server_at_the_target_has_to_answer_and_is_asked_nothing_more() -> Non
 def test_a_change_under_way_is_finished_or_undone_first(
     answer: dict[str, Any], target: str, expected: list[tuple[str, str]]
 ) -> None:
-    found = preflight(known(answer, note=NOTE), target, way_back={}, room={})
+    found = preflight(known(answer, note=NOTE), target, rollback_package={}, df={})
     assert ids(found) == expected
     assert all("fleet_target_version=0.8.3" in one["remedy"] for one in found)
 
@@ -571,8 +571,8 @@ def test_all_nodes_of_a_cluster_have_to_be_started_at_once(forks: Any, expected:
 
 def test_unavailable_rollback_must_be_accepted() -> None:
     refusal = {"msg": "No source has it. Expected: one."}
-    assert ids(preflight(known(), way_back=refusal)) == [("rollback-none", "blocker")]
-    assert ids(preflight(later({**MIGRATED, "old_shards": []}), "0.8.8", way_back=refusal)) == [
+    assert ids(preflight(known(), rollback_package=refusal)) == [("rollback-none", "blocker")]
+    assert ids(preflight(later({**MIGRATED, "old_shards": []}), "0.8.8", rollback_package=refusal)) == [
         ("rollback-none", "blocker")
     ]
 
@@ -611,7 +611,7 @@ LONG = "/dev/mapper/vg--of--the--machine--with--a--long--name-lv--of--the--data"
 
 
 @pytest.mark.parametrize(
-    "room",
+    "output",
     [
         line("12288"),
         line("12288", LONG),
@@ -619,17 +619,17 @@ LONG = "/dev/mapper/vg--of--the--machine--with--a--long--name-lv--of--the--data"
         line("12288", folder="/srv/my data", capacity="-"),
     ],
 )
-def test_migration_needs_the_old_shard_size_plus_a_fifth(room: str) -> None:
-    assert preflight(known(LARGE), room=df(room)) == []
-    [found] = preflight(known(LARGE), room=df(room.replace("12288", "12287")))
+def test_migration_needs_the_old_shard_size_plus_a_fifth(output: str) -> None:
+    assert preflight(known(LARGE), df=df(output)) == []
+    [found] = preflight(known(LARGE), df=df(output.replace("12288", "12287")))
     assert ids([found]) == [("disk-data", "error")]
     assert "about 12,582,912 bytes, and 12,581,888 are free in /srv/influxdb/data/db" in found["message"]
 
 
 def test_what_cannot_be_renamed_is_reported_before_anything_is_stopped() -> None:
-    room = df(line("12288"))
-    room["stdout_lines"].append("/dev/sdb1 100 1 99 1% /srv/influxdb/data/raft")
-    [found] = preflight(known(), room=room)
+    output = df(line("12288"))
+    output["stdout_lines"].append("/dev/sdb1 100 1 99 1% /srv/influxdb/data/raft")
+    [found] = preflight(known(), df=output)
     assert ids([found]) == [("mount-point", "error")]
     assert found["message"].startswith("/srv/influxdb/data/raft: 1 file system")
 
@@ -641,7 +641,7 @@ def test_marked_shards_would_be_skipped() -> None:
 
 
 @pytest.mark.parametrize(
-    "room",
+    "output",
     [
         {},
         {"skipped": True},
@@ -651,8 +651,8 @@ def test_marked_shards_would_be_skipped() -> None:
         df(line("-12")),
     ],
 )
-def test_unknown_free_space_is_an_error(room: dict[str, Any]) -> None:
-    [found] = preflight(known(), room=room)
+def test_unknown_free_space_is_an_error(output: dict[str, Any]) -> None:
+    [found] = preflight(known(), df=output)
     assert ids([found]) == [("disk-data", "error")] and "is unknown" in found["message"]
     assert "df -Pk /srv/influxdb/data/db" in found["remedy"]
 
@@ -700,7 +700,7 @@ def test_a_server_without_shards_is_judged_too() -> None:
 
 def test_everything_is_reported_at_once() -> None:
     answer = {**stored(raft=False, new_shards=[new_shard(1)]), "metadata": {**METADATA, "servers": 3}}
-    found = preflight(known(answer), way_back={}, room={}, pause="x", given={"x": []})
+    found = preflight(known(answer), rollback_package={}, df={}, pause="x", given={"x": []})
     assert [one["id"] for one in found] == [
         "cluster-members",
         "rollback-none",
@@ -719,13 +719,13 @@ LEFT = "The server has 5 unmigrated shards of 0.7 (00002, 00003, 00004 and 2 mor
 
 
 def test_no_version_from_0_8_4_on_can_migrate_what_is_left() -> None:
-    proof = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
-    [found] = preflight(later(HALF), "0.8.8", proofs=[proof])
+    record = "/var/lib/dbfleet/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"
+    [found] = preflight(later(HALF), "0.8.8", records=[record])
     assert ids([found]) == [("not-migrated", "error")] and found["message"].startswith(LEFT)
 
 
 @pytest.mark.parametrize(
-    ("proofs", "expected"),
+    ("records", "expected"),
     [
         (["/state/backup/influxdb_legacy-0.7.3-0.8.3/proved.json"], []),
         ([], [("migration-unproved", "blocker")]),
@@ -740,8 +740,8 @@ def test_no_version_from_0_8_4_on_can_migrate_what_is_left() -> None:
         ),
     ],
 )
-def test_a_marker_is_no_proof(proofs: list[str], expected: list[tuple[str, str]]) -> None:
-    assert ids(preflight(later(), "0.8.8", proofs=proofs)) == expected
+def test_a_marker_is_no_proof(records: list[str], expected: list[tuple[str, str]]) -> None:
+    assert ids(preflight(later(), "0.8.8", records=records)) == expected
 
 
 def test_after_the_migration_nothing_is_left() -> None:
@@ -762,7 +762,7 @@ def counted(rows: Any) -> dict[str, Any]:
 
 def lost(change: dict[str, Any] | None = None, **changes: Any) -> list[dict[str, str]]:
     seen = {"first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(0), **changes}
-    return legacy_rollback.lost_on_the_way_back(later(), change or NOTE, seen)
+    return legacy_rollback.rollback_findings(later(), change or NOTE, seen)
 
 
 def test_lossless_rollback_needs_no_consent() -> None:
@@ -790,7 +790,7 @@ def test_points_are_reported_once_and_only_where_clients_were_let_in(changes: di
 
 def test_a_rollback_that_was_interrupted_after_the_start_loses_nothing_more() -> None:
     seen = {"first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(5)}
-    assert legacy_rollback.lost_on_the_way_back(known(note=NOTE), NOTE, seen) == []
+    assert legacy_rollback.rollback_findings(known(note=NOTE), NOTE, seen) == []
 
 
 def test_a_rollback_names_the_users_that_return_and_those_that_are_lost() -> None:
@@ -809,7 +809,7 @@ def test_a_rollback_needs_the_data_where_it_was() -> None:
 @pytest.mark.parametrize(("staged", "expected"), [("a", []), ("b", [("config-temporary", "error")]), (None, [])])
 def test_an_edit_of_the_temporary_configuration_is_not_overwritten(staged: str | None, expected: list[Any]) -> None:
     files = [{"stat": {"exists": bool(checksum), "checksum": checksum, "path": "/x"}} for checksum in ("a", staged)]
-    assert ids(legacy_rollback.absent(later(), {}, files)) == expected
+    assert ids(legacy_rollback.resume_findings(later(), {}, files)) == expected
 
 
 @pytest.mark.parametrize(
@@ -828,30 +828,30 @@ def test_inputs_that_the_old_version_opens_differently(
 ) -> None:
     node = later(config=f'{CONFIG}[input_plugins.{plugin}]\nport = 4444\ndatabase = "metrics"\n{settings}\n')
     seen = {"first": False, "copied": COPIES, "closed": False, "old_shards": 2}
-    found = legacy_rollback.lost_on_the_way_back(node, change, seen)
+    found = legacy_rollback.rollback_findings(node, change, seen)
     assert [one["message"].partition(": ")[2] for one in found] == expected
 
 
 def test_a_disabled_udp_input_that_0_7_serves_is_named_before_the_upgrade() -> None:
     node = known(config=f'{CONFIG}[[input_plugins.udp_servers]]\nport = 4444\ndatabase = "metrics"\n')
-    requested = {"name": "db1", "given": {}, "pause": "0s", "forks": 5, "room": df(ROOM), "now": 0, "way_back": {}}
+    requested = {"name": "db1", "given": {}, "pause": "0s", "forks": 5, "df": df(DF), "now": 0, "rollback_package": {}}
     assert ("service-changed", "blocker") in ids(legacy_preflight.preflight(node, "0.8.3", requested))
 
 
-def kept_shards(*paths: str, existed: bool = True) -> dict[str, Any]:
+def copied_shards(*paths: str, existed: bool = True) -> dict[str, Any]:
     return {"keep": [{"path": path, "existed": existed} for path in paths]}
 
 
 @pytest.mark.parametrize(
     ("change", "copied", "old_shards", "gone"),
     [
-        (NOTE, kept_shards(RAFT, NEW), 0, True),
-        (NOTE, kept_shards(RAFT, OLD, existed=False), 0, True),
+        (NOTE, copied_shards(RAFT, NEW), 0, True),
+        (NOTE, copied_shards(RAFT, OLD, existed=False), 0, True),
         (NOTE, {"files": []}, 0, True),
         (NOTE, {"files": []}, "0", True),
-        (NOTE, kept_shards(RAFT, OLD), 0, False),
-        (NOTE, kept_shards(RAFT, NEW), 2, False),
-        (LATER, kept_shards(RAFT, NEW), 0, False),
+        (NOTE, copied_shards(RAFT, OLD), 0, False),
+        (NOTE, copied_shards(RAFT, NEW), 2, False),
+        (LATER, copied_shards(RAFT, NEW), 0, False),
     ],
 )
 def test_without_the_old_shards_and_a_copy_of_them_nothing_leads_back(
@@ -867,7 +867,7 @@ def test_without_the_old_shards_and_a_copy_of_them_nothing_leads_back(
 @pytest.mark.parametrize(("stopped", "downtime"), [(100.0, 12.35), (0, None), (0.0, None)])
 def test_the_clients_are_out_from_the_stop_until_they_are_let_in(stopped: float, downtime: float | None) -> None:
     swap = {"outcome": "swapped", "downtime": 3.0, "notes": ["one"]}
-    assert influxdb_legacy.timed(swap, stopped, 112.3456) == {**swap, "downtime": downtime}
+    assert influxdb_legacy.with_downtime(swap, stopped, 112.3456) == {**swap, "downtime": downtime}
     assert swap["downtime"] == 3.0
 
 
@@ -879,7 +879,7 @@ def compared(level: str = "points", count: int = 0, new: tuple[str, ...] = (), *
         "differences": ["x"] * count,
         "additions": list(new),
     }
-    return legacy_verification.compared(before, result)
+    return legacy_verification.comparison(before, result)
 
 
 def test_a_stored_baseline_with_masked_totals_still_compares() -> None:
@@ -887,7 +887,7 @@ def test_a_stored_baseline_with_masked_totals_still_compares() -> None:
     content = json.dumps({"schema": 1, "level": "metadata", "metadata": metadata, "buckets": []})
     before = {"totals": {"databases": "********"}, "content": zlib.compress(content.encode()).hex()}
     result = {"fingerprint": before, "difference_count": 0, "differences": [], "additions": []}
-    assert legacy_verification.compared(before, result)["before"]["databases"] == 1
+    assert legacy_verification.comparison(before, result)["before"]["databases"] == 1
 
 
 @pytest.mark.parametrize(
@@ -897,7 +897,7 @@ def test_a_partial_record_needs_acceptance(covered: int, accept: list[str], vali
     totals = {"covered": covered, "buckets": 5}
     record = json.dumps({"level": "points", "before": totals, "after": totals, "differences": []})
     files = [{"source": "proved.json", "content": base64.b64encode(record.encode()).decode()}]
-    assert legacy_verification.valid_proofs(files, accept) == ["proved.json"] * valid
+    assert legacy_verification.valid_records(files, accept) == ["proved.json"] * valid
 
 
 def test_the_report_has_both_totals_and_what_differs() -> None:
@@ -906,13 +906,15 @@ def test_the_report_has_both_totals_and_what_differs() -> None:
     assert (found["level"], found["after"], found["differences"]) == ("metadata", {"databases": 2}, ["x", "x"])
 
 
-def test_the_role_reaches_every_function() -> None:
+def test_the_filter_reaches_every_function() -> None:
     public = {
         name
         for name, value in vars(influxdb_legacy).items()
         if callable(value) and not name.startswith("_") and value.__module__ == influxdb_legacy.__name__
     }
-    assert public - {"LegacyNode", "is_08", "is_migration"} <= set(FUNCTIONS["_influxdb_legacy.node"])
+    assert public - {"LegacyNode", "is_08", "is_migration"} <= {
+        name.rpartition("=")[2] for name in FUNCTIONS["_products.influxdb_legacy.node"]
+    }
 
 
 NO_OBSTACLE: dict[str, Any] = {"contents": {}, "unmigratable": [], "future": []}

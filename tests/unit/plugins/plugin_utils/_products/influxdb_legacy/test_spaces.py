@@ -14,8 +14,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb
     check_spaces,
     derived,
     in_order_of_creation,
-    not_as_wished,
-    wished,
+    planned_spaces,
+    space_differences,
 )
 
 NOW = 1400000000
@@ -52,7 +52,7 @@ def test_what_0_7_was_made_of_is_what_its_configuration_says() -> None:
 
 def test_a_list_that_is_given_counts_and_is_completed() -> None:
     given = {"m": [{**CPU, "retentionPolicy": "30d"}, REST], "not there": [REST]}
-    assert wished(["m", "other"], given, PLAIN) == {
+    assert planned_spaces(["m", "other"], given, PLAIN) == {
         "m": [{**DEFAULTS, **CPU, "retentionPolicy": "30d"}, {**DEFAULTS, **REST}],
         "other": [LONG_TERM, SHORT_TERM],
     }
@@ -60,7 +60,7 @@ def test_a_list_that_is_given_counts_and_is_completed() -> None:
 
 def test_a_list_of_another_form_is_refused() -> None:
     with pytest.raises(FleetError, match=r"Database m, shard space cpu: regex is missing.*give regex") as caught:
-        wished(["m"], {"m": [{"name": "cpu"}]}, PLAIN)
+        planned_spaces(["m"], {"m": [{"name": "cpu"}]}, PLAIN)
     assert caught.value.facts["reason"] == "shard-space-field"
 
 
@@ -218,23 +218,23 @@ def test_findings_speak_of_the_list_and_not_of_creation(spaces: list[dict[str, A
 
 
 def test_the_least_specific_is_created_first_in_all_databases_that_want_it() -> None:
-    wish = {"m": [LONG_TERM, SHORT_TERM], "n": [SHORT_TERM], "o": [LONG_TERM, SHORT_TERM]}
-    assert in_order_of_creation(wish) == [
+    requested = {"m": [LONG_TERM, SHORT_TERM], "n": [SHORT_TERM], "o": [LONG_TERM, SHORT_TERM]}
+    assert in_order_of_creation(requested) == [
         {**SHORT_TERM, "databases": ["m", "n", "o"]},
         {**LONG_TERM, "databases": ["m", "o"]},
     ]
 
 
 def test_each_database_keeps_its_own_order() -> None:
-    wish = {"m": [CPU, SHORT_TERM], "n": [SHORT_TERM, CPU], "o": [{**SHORT_TERM, "split": 2}]}
-    found = in_order_of_creation(wish)
+    requested = {"m": [CPU, SHORT_TERM], "n": [SHORT_TERM, CPU], "o": [{**SHORT_TERM, "split": 2}]}
+    found = in_order_of_creation(requested)
     assert len(found) == 5
-    for database, spaces in wish.items():
+    for database, spaces in requested.items():
         created = [one["name"] for one in found if database in one["databases"]]
         assert created == [space["name"] for space in reversed(spaces)]
 
 
-WISH = wished(["m"], {"m": [CPU, REST]}, PLAIN)
+PLANNED = planned_spaces(["m"], {"m": [CPU, REST]}, PLAIN)
 
 
 @pytest.mark.parametrize(
@@ -264,4 +264,4 @@ WISH = wished(["m"], {"m": [CPU, REST]}, PLAIN)
     ],
 )
 def test_outcome_of_the_requested_spaces(spaces: list[dict[str, Any]], expected: list[str]) -> None:
-    assert not_as_wished(WISH, spaces) == expected
+    assert space_differences(PLANNED, spaces) == expected

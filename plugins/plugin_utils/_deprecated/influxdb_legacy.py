@@ -1,0 +1,17 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Released functions of the filter influxdb_legacy that the role no longer uses."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import preflight as current
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.node import LegacyNode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+
+KEYS = {"room": "df", "proofs": "records", "way_back": "rollback_package"}
+
+
+def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
+    return current.preflight(node, target, {KEYS.get(key, key): value for key, value in requested.items()})

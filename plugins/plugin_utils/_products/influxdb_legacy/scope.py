@@ -1,0 +1,121 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings and facts of the role influxdb_legacy. Its meta/argument_specs.yml describes the settings."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_dict
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import turn
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
+
+from .node import LegacyNode, is_migration, ready
+
+
+class InfluxLegacy(ProductScope):
+    """A single server, or a member of a cluster."""
+
+    prefix = "influxdb_legacy_"
+
+    package = Setting(text)
+    service = Setting(text)
+    program = Setting(text)
+    config_path = Setting(text)
+    api_host = Setting(text, "influxdb_legacy_host")
+    validate_certs = Setting(flag)
+    ca_path = Setting(text)
+    admin_user = Setting(text)
+    admin_password = Setting(text)
+    timeout = Setting(int)
+    ready_timeout = Setting(int)
+    backup = Setting(text)
+    quiet_port = Setting(int)
+    shard_spaces = Setting(as_dict)
+    pause = Setting(text)
+    fingerprint_row_budget = Setting(int)
+    cleanup = Setting(flag)
+
+    node = Fact(cast(LegacyNode, {}))
+    address = Fact[Result]({})  # of the API, in the active configuration
+    own_address = Fact[Result]({})  # the same in the server's own configuration
+    copies = Fact[Result]({})  # the result of node_copies
+    baseline = Fact[Result]({})  # the cluster's fingerprint, on its first node
+    procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
+    stopped = Fact(0.0)  # the start of the downtime; 0 if unknown
+    restarts = Fact(False)
+    spaces_to_create = Fact[list[Result]]([])
+    databases = Fact[list[str]]([])  # those of 0.7
+
+    @property
+    def connection(self) -> Facts:
+        """The options of a module that queries the server. vars/main.yml has the same for tasks."""
+        return {
+            **{key: self.address[key] for key in ("host", "port", "ssl")},
+            "validate_certs": self.validate_certs,
+            "ca_path": self.ca_path or None,
+            "username": self.admin_user,
+            "password": self.admin_password,
+            "timeout": self.timeout,
+        }
+
+    @property
+    def marker(self) -> str:
+        """Written before anything is stopped and removed after the verification, so that the next run finishes the change."""
+        return f"{self.fleet.state_dir}/influxdb_legacy.json"
+
+    @property
+    def staged_config(self) -> str:
+        return f"{self.fleet.stage_dir}/influxdb_legacy_quiet.toml"
+
+    @property
+    def own_config(self) -> str:
+        """The server's own configuration, as it was before the change."""
+        return f"{self.fleet.backup_dir}/files{self.config_path}"
+
+    @property
+    def members(self) -> list[str]:
+        """The nodes that change at once. The first one runs the cluster-wide steps."""
+        return turn(self.fleet.run.plan, self.host.name)
+
+    @property
+    def member_nodes(self) -> list[LegacyNode]:
+        return [self.host.hostvars[name]["influxdb_legacy_node"] for name in self.members]
+
+    @property
+    def is_first(self) -> bool:
+        return self.host.name == self.members[0]
+
+    @property
+    def is_cluster(self) -> bool:
+        return len(self.members) > 1
+
+    @property
+    def is_first_attempt(self) -> bool:
+        """If any member has an upgrade marker, all members already have their backup."""
+        return not any(node["resume"] for node in self.member_nodes)
+
+    @property
+    def migrates(self) -> bool:
+        return is_migration(self.fleet.plan_node["backup_id"])
+
+    @property
+    def is_closed(self) -> bool:
+        """Whether the temporary configuration keeps clients out. That of an earlier collection version has no mark, only its port."""
+        if self.node["settings"] is None:
+            return False
+        return "temporary" in self.address or (bool(self.node["resume"]) and self.address["port"] == self.quiet_port)
+
+    def swap_options(self, new_address: Facts) -> Facts:
+        """Return the options of node_swap that an upgrade and its rollback share."""
+        planned = self.fleet.plan_node
+        return {
+            "service": self.service,
+            "stop_first": True,
+            "ready": ready(new_address, planned["to"], self.ready_timeout, self.ca_path),
+            "rollback_ready": ready(self.own_address, planned["from"], self.ready_timeout, self.ca_path),
+        }

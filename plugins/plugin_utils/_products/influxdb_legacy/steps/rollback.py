@@ -1,0 +1,61 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Returns all members to the old version and its data."""
+
+from __future__ import annotations
+
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
+
+from ..scope import InfluxLegacy
+from . import server
+from .upgrade import record_downtime
+
+
+def prepare_rollback(db: InfluxLegacy) -> None:
+    server.read_addresses(db)
+    if not db.node["resume"] and not db.fleet.failure:  # the upgrade had finished
+        if db.node["server"]:
+            server.observe_service(db, "recorded")
+        server.write_marker(db)
+    if not db.node["resume"] and not db.stopped:
+        db.stopped = time.time()
+    db.procedure = {"stops": db.is_cluster}
+
+
+def restore(db: InfluxLegacy) -> None:
+    """A node whose swap never began was only stopped, or restarted with the temporary configuration."""
+    fleet = db.fleet
+    if db.is_cluster:
+        require_together(fleet, "stopped")
+    db.restarts = not db.host.stat(f"{fleet.backup_dir}/swap/before.json")["stat"]["exists"]
+    if db.restarts:
+        if db.is_closed:
+            server.restore_config(db)
+        return
+    packages.locate_rollback_package(fleet, db.package)
+    preserve = [] if db.is_closed else [db.config_path]
+    packages.swap_to_old(fleet, **db.swap_options(db.own_address), preserve=preserve, roll_forward=None)
+    if db.migrates:  # Shards without a backup keep their markers, and a second attempt would skip them.
+        markers = ["-mindepth", "2", "-maxdepth", "2", "-name", "MIGRATED", "-type", "f"]
+        shards = f"{db.node['settings']['storage_dir']}/shard_db"
+        db.host.call("ansible.builtin.command", argv=["find", shards, *markers, "-print", "-delete"])
+
+
+def record_restored(db: InfluxLegacy) -> None:
+    db.fleet.steps += ["rolled back"]
+
+
+def verify_old_version(db: InfluxLegacy) -> None:
+    require_together(db.fleet, "rolled back")
+    server.require_version(db, db.fleet.plan_node["from"])
+    record_downtime(db)
+
+
+def finish_rollback(db: InfluxLegacy) -> None:
+    db.host.remove(f"{db.fleet.backup_dir}/proved.json")
+    db.host.remove(db.marker)

@@ -1,0 +1,105 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Queries and observes the server, and exchanges its configuration."""
+
+from __future__ import annotations
+
+import posixpath
+from typing import Any
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+from ..node import add_server_info, address, ready
+from ..scope import InfluxLegacy
+
+
+def node_info(db: InfluxLegacy, **options: Any) -> Result:
+    names = {"package": db.package, "program": posixpath.basename(db.program), "service": db.service}
+    return db.host.call("node_info", **names, state_dir=db.fleet.state_dir, **options)
+
+
+def read_address(db: InfluxLegacy, config: str) -> Result:
+    return address(db.host.call("ansible.builtin.slurp", src=config), db.config_path, db.api_host)
+
+
+def read_addresses(db: InfluxLegacy) -> None:
+    db.address = read_address(db, db.config_path)
+    db.own_address = read_address(db, db.own_config) if db.is_closed else db.address
+
+
+def query_server(db: InfluxLegacy) -> Result:
+    """Query the server where the active configuration has it, and update the node's record. The result may be an error."""
+    db.address = read_address(db, db.config_path)
+    paths = {name: db.node["settings"][name] or None for name in ("data_dir", "log_file")}
+    info = db.host.attempt("influxdb_legacy_info", **db.connection, **paths)
+    db.node = add_server_info(db.node, info)
+    return info
+
+
+def require_version(db: InfluxLegacy, version: str) -> None:
+    info = query_server(db)
+    if "metadata" not in info:
+        raise FleetError(f"The server cannot be queried: {info.get('msg', 'no reason was given')}")
+    if info["version"] != version:
+        raise FleetError(f"The server reports version {info['version']}", version)
+
+
+def fingerprint(db: InfluxLegacy, **options: Any) -> Result:
+    level = "metadata" if db.fleet.verify_level == "metadata" else "points"
+    reading = {"level": level, "values": True, "row_budget": db.fingerprint_row_budget}
+    return db.host.call("influxdb_legacy_fingerprint", **db.connection, **reading, **options)
+
+
+def observe_service(db: InfluxLegacy, state: str) -> None:
+    """Record or compare the service. The fingerprint covers administrators and continuous queries."""
+    db.fleet.service = db.host.call(
+        "node_service",
+        state=state,
+        service=db.service,
+        program=db.program,
+        config=db.config_path,
+        url=None if db.address["ssl"] else ready(db.address, "", 0, "")["url"].removesuffix("/ping") + "/db",
+        timeout=db.timeout,
+        backup_dir=db.fleet.backup_dir,
+        accept=db.fleet.accept,
+    )
+    fail_on(db.fleet.service.get("objection"))
+
+
+def write_marker(db: InfluxLegacy) -> None:
+    planned = db.fleet.plan_node
+    db.host.write_json(db.marker, {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]})
+
+
+def place_config(db: InfluxLegacy, source: str) -> None:
+    """Replace the content of the configuration. Its owner, its mode and a symbolic link to it stay."""
+    file, link = (db.host.stat(db.config_path, follow)["stat"] for follow in (True, False))
+    if link["uid"] not in (0, file["uid"]):
+        raise FleetError(
+            f"{db.config_path} is a symbolic link that leads out of its owner's files",
+            remedy="make root the owner of the link, or replace it with the file",
+        )
+    access = {"owner": str(file["uid"]), "group": str(file["gid"]), "mode": file["mode"]}
+    db.host.call("ansible.builtin.copy", src=source, dest=db.config_path, remote_src=True, follow=True, **access)
+    db.address = read_address(db, db.config_path)
+
+
+def restore_config(db: InfluxLegacy) -> None:
+    place_config(db, db.own_config)
+
+
+def require_stopped(db: InfluxLegacy) -> None:
+    """systemd does not know what a package's own scripts started, so the init script stops a remaining process."""
+    found = node_info(db)["node"]
+    if found["processes"] and found["service"]["scripts"]:
+        db.host.attempt("ansible.builtin.command", argv=[found["service"]["scripts"][0], "stop"])
+    if processes := node_info(db)["node"]["processes"]:
+        raise FleetError(
+            f"The service {db.service} was stopped, and process {processes[0]['pid']} is still running",
+            remedy="stop that process and run again",
+        )
+    db.fleet.steps += ["stopped"]

@@ -1,0 +1,147 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Changes the version of all members, creates the shard spaces, and admits clients.
+
+A step sees what the other members have added to fleet_steps only if they did so in an earlier task.
+"""
+
+from __future__ import annotations
+
+import time
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
+
+from ..node import backup_paths, ready, swap_due, with_downtime
+from ..scope import InfluxLegacy
+from ..spaces import Space, in_order_of_creation, planned_spaces, space_differences
+from . import server
+
+
+def begin(db: InfluxLegacy) -> None:
+    """Mark the change as unfinished, and enable its rollback."""
+    fleet = db.fleet
+    require_together(fleet, "backed up")
+    server.read_addresses(db)
+    server.write_marker(db)
+    _start_downtime(db)
+    fleet.swap = {"outcome": "begun", "downtime": None, "steps": [], "notes": [], "error": ""}
+    db.procedure = {
+        "members": db.members,
+        "migrates": db.migrates,
+        "applies_wal": db.migrates and all(node["may_have_served"] for node in db.member_nodes),
+        "stops": db.is_cluster and swap_due(db.node, fleet.plan_node),
+    }
+
+
+def _start_downtime(db: InfluxLegacy) -> None:
+    db.stopped = 0 if db.node["resume"] else time.time()
+
+
+def precopy(db: InfluxLegacy) -> None:
+    fleet = db.fleet
+    if not db.is_cluster and db.is_first_attempt:
+        db.host.call(
+            "node_swap",
+            state="prepared",
+            id=fleet.plan_node["backup_id"],
+            state_dir=fleet.state_dir,
+            service=db.service,
+            keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
+            ready=ready(db.own_address, "", 0, ""),
+        )
+
+
+def turn_clients_away(db: InfluxLegacy) -> None:
+    server.place_config(db, db.staged_config)
+    if db.is_cluster:  # an interrupted run may have stopped this member
+        db.host.call("ansible.builtin.service", name=db.service, state="started")
+    _start_downtime(db)
+
+
+def record_wal_applied(db: InfluxLegacy) -> None:
+    db.fleet.steps += ["WAL applied"]
+
+
+def swap(db: InfluxLegacy) -> None:
+    if swap_due(db.node, db.fleet.plan_node):
+        _swap(db)
+    db.fleet.steps += ["changed"]
+
+
+def _swap(db: InfluxLegacy) -> None:
+    fleet, path = db.fleet, db.config_path
+    if db.is_cluster:
+        require_together(fleet, "stopped")
+    # The backup's copy comes back later, so it must be the current file.
+    current = "" if db.is_closed else "".join(one["sha256"] for one in db.copies["files"] if one["path"] == path)
+    quiet = {"host": db.own_address["host"], "port": db.quiet_port, "ssl": False}
+    fleet.swap = packages.swap_to_new(
+        fleet,
+        **db.swap_options(quiet if db.migrates else db.own_address),
+        files=[{"src": db.staged_config, "dest": path, "replaces": current}] if db.migrates else [],
+        preserve=[] if db.migrates else [path],
+        keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
+        put_back="always",
+        serving=not db.is_cluster and not db.migrates,
+        rollback="manual" if db.is_cluster else fleet.rollback,  # a member must not roll back alone
+    )
+    if fleet.swap["outcome"] not in ("swapped", "unchanged"):
+        raise FleetError(fleet.swap["error"])
+
+
+def _spaces(db: InfluxLegacy) -> dict[str, list[Space]]:
+    return planned_spaces(db.node["server"]["metadata"]["databases"], db.shard_spaces, db.node["settings"])
+
+
+def plan_spaces(db: InfluxLegacy) -> None:
+    """The first node creates the cluster's shard spaces, unless an earlier run has admitted clients."""
+    db.address = server.read_address(db, db.config_path)
+    if db.is_closed and db.is_first:
+        server.require_version(db, db.fleet.plan_node["to"])
+        db.spaces_to_create = in_order_of_creation(_spaces(db))
+
+
+def verify_spaces(db: InfluxLegacy) -> None:
+    if db.is_closed and db.is_first:
+        shown = db.host.call("influxdb_shard_space_info", **db.connection)["spaces"]
+        if differences := space_differences(_spaces(db), shown):
+            raise FleetError(f"{'; '.join(differences)}. No point was migrated")
+    db.fleet.steps += ["shard spaces"]
+
+
+def disable_rollback(db: InfluxLegacy) -> None:
+    """After this step, the new version acknowledges writes."""
+    require_together(db.fleet, "shard spaces")
+    db.fleet.safe_state = (
+        f"The node stays on {db.fleet.plan_node['to']} and accepts writes. The 0.7 data is still in the old shards, so nothing is"
+        " lost. Fix the cause and run again to resume, or run dbfleet.upgrade.rollback, which discards the writes since the upgrade."
+    )
+
+
+def admit_clients(db: InfluxLegacy) -> None:
+    if db.is_closed:
+        server.restore_config(db)
+    db.restarts = "version" not in server.query_server(db)
+
+
+def record_downtime(db: InfluxLegacy) -> None:
+    db.fleet.swap = with_downtime(db.fleet.swap, db.stopped, time.time())
+
+
+def read_databases(db: InfluxLegacy) -> None:
+    db.databases = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")["metadata"]["databases"]
+
+
+def record_upgraded(db: InfluxLegacy) -> None:
+    fleet = db.fleet
+    fleet.phase_detail = f"{fleet.plan_node['to']} is running, downtime {downtime(fleet.swap)}"
+    if db.migrates:
+        shards = db.variables["__influxdb_legacy_migration"].get("progress", {}).get("shards_done", 0)
+        fleet.phase_detail += f", {plural(shards, 'shard')} migrated"
+    fleet.steps += ["upgraded"]
