@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.filter.influxdb_legacy import FUNCTIONS
+from ansible_collections.dbfleet.upgrade.plugins.filter.influxdb_legacy import FUNCTIONS, FilterModule
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import node as influxdb_legacy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import (
@@ -696,6 +696,14 @@ def test_the_shard_spaces_are_judged_by_the_oldest_shard_and_the_size_of_the_clu
 def test_a_server_without_shards_is_judged_too() -> None:
     given = {"metrics": [{"name": "all", "regex": "/.*/", "retentionPolicy": "1d"}]}
     assert preflight(known({**ANSWER, "shards": []}), given=given) == []
+
+
+def test_the_filter_takes_the_released_keys() -> None:
+    apply = FilterModule().filters()["influxdb_legacy"]
+    requested = {"name": "db1", "given": {}, "pause": "0s", "forks": "5", "now": "0", "room": df(DF), "proofs": []}
+    requested["way_back"] = {"source": "cache", "version": "0.7.3"}
+    assert apply(known(), "preflight", "0.8.3", requested) == []
+    assert ids(apply(later(), "preflight", "0.8.8", requested)) == [("migration-unproved", "blocker")]
 
 
 def test_everything_is_reported_at_once() -> None:

@@ -1,0 +1,218 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+import json
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.node import TEMPORARY
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.scope import InfluxLegacy
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.steps import (
+    backup,
+    inspection,
+    rollback,
+    server,
+    upgrade,
+    verify,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb_legacy.test_node import (
+    ANSWER,
+    CONFIG,
+    DF,
+    LATER,
+    NOTE,
+    known,
+    later,
+    slurped,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+OPEN = {"host": "127.0.0.1", "port": 8086, "ssl": False}
+CLOSED = {**OPEN, "port": 18086, "temporary": True}
+PACKAGE = {"path": "/p", "name": "influxdb", "version": "0.7.3", "sha256": "0"}
+SWAPPED = {"outcome": "swapped", "downtime": 1.0, "steps": [], "notes": [], "error": ""}
+FILE = {"exists": True, "uid": 5, "gid": 6, "mode": "0640"}
+SAME = {"level": "points", "before": {"values": 1}, "after": {"values": 1}, "differences": [], "sentence": "intact"}
+DIFFERS = {**SAME, "differences": ["cpu"], "sentence": "1 difference"}
+RESULTS = {
+    **{name: {} for name in ("node_note", "node_service", "copy", "command", "file")},
+    "slurp": slurped(CONFIG),
+    "stat": {"stat": FILE},
+    "node_package": PACKAGE,
+    "node_swap": SWAPPED,
+}
+
+
+def member(results=None, members="a", peer=None, change=NOTE, **variables):
+    """Return the node "a" of a planned change, and its modules. peer holds the facts of "b"."""
+    planned = {"from": change["source"], "to": change["target"], "backup_id": change["id"], "state": "upgrade"}
+    planned.update(path=change["id"].partition("-")[0], cluster="one", wave=1)
+    facts = {"influxdb_legacy_node": known(), "fleet_steps": ["backed up", "stopped"]}
+    own = {
+        "fleet_plan_node": planned,
+        "fleet_new_package": PACKAGE,
+        "influxdb_legacy_address": OPEN,
+        "influxdb_legacy_own_address": OPEN,
+        "influxdb_legacy_copies": {"files": [], "bytes": 0},
+    }
+    return scripted(
+        InfluxLegacy,
+        {**RESULTS, **(results or {})},
+        run={"fleet_planning": {"plan": {"nodes": [{**planned, "name": name} for name in members]}}},
+        others={"b": {**facts, **(peer or {})}},
+        **{**facts, **own, **variables},
+    )
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        upgrade.begin,
+        upgrade.swap,
+        upgrade.disable_rollback,
+        verify.record_verified,
+        rollback.restore,
+        rollback.verify_old_version,
+    ],
+)
+def test_a_member_does_nothing_while_another_is_behind(step):
+    db, modules = member(members="ab", peer={"fleet_steps": []})
+    with pytest.raises(FleetError, match="b did not reach this step"):
+        step(db)
+    assert (modules.calls, db.host.facts) == ([], {})
+
+
+@pytest.mark.parametrize(
+    ("change", "may_have_served", "applies"), [(NOTE, True, True), (NOTE, False, False), (LATER, True, False)]
+)
+def test_the_wal_is_applied_only_while_every_member_has_0_7(change, may_have_served, applies):
+    peer = {"influxdb_legacy_node": {**known(), "may_have_served": may_have_served}}
+    db, _ = member(members="ab", peer=peer, change=change)
+    upgrade.begin(db)
+    assert (db.procedure["applies_wal"], db.fleet.swap["outcome"]) == (applies, "begun")
+
+
+def test_a_resumed_change_takes_the_client_port_from_the_backup():
+    temporary = slurped(TEMPORARY + CONFIG.replace("8086", "18086"))
+    db, modules = member({"slurp": [temporary, slurped(CONFIG)]}, influxdb_legacy_node=known(note=NOTE))
+    upgrade.begin(db)
+    assert (db.address["port"], db.own_address["port"], db.stopped) == (18086, 8086, 0)
+    assert modules.arguments("slurp")[1]["src"] == db.own_config
+
+
+def test_a_marker_on_any_member_preserves_the_first_backup():
+    peer = {"influxdb_legacy_node": known(note=NOTE)}
+    node = known(service={"active": True, "unit_files": [], "environment_files": []})
+    db, modules = member({"node_copies": {"files": [], "bytes": 0}}, "ab", peer, influxdb_legacy_node=node)
+    for step in (backup.back_up_files, backup.take_baseline, backup.store_baseline):
+        step(db)
+    assert modules.names == ["node_copies"] and "attempt" not in modules.calls[0][1]
+
+
+@pytest.mark.parametrize(
+    ("baseline", "error"), [({}, "b could not take"), ({"skipped": ["x"]}, "only partly compared")]
+)
+def test_a_missing_or_partial_baseline_is_not_stored(baseline, error):
+    db, modules = member(members="ba", peer={"influxdb_legacy_baseline": baseline})
+    with pytest.raises(FleetError, match=error):
+        backup.store_baseline(db)
+    assert modules.calls == []
+
+
+@pytest.mark.parametrize(
+    ("members", "change", "expected"),
+    [("a", NOTE, ("auto", False, 18086)), ("a", LATER, ("auto", True, 8086)), ("ab", LATER, ("manual", False, 8086))],
+)
+def test_only_a_single_node_rolls_back_within_its_swap(members, change, expected):
+    db, modules = member(members=members, change=change)
+    upgrade.swap(db)
+    [swap] = modules.arguments("node_swap")
+    assert (swap["rollback"], swap["serving"]) == expected[:2] and f":{expected[2]}/" in swap["ready"]["url"]
+
+
+def test_a_failed_swap_is_recorded_but_is_no_completed_step():
+    failed = {**SWAPPED, "outcome": "failed", "error": "It does not start"}
+    db, _ = member({"node_swap": failed}, fleet_swap={**SWAPPED, "outcome": "begun", "downtime": None})
+    with pytest.raises(FleetError, match="does not start"):
+        upgrade.swap(db)
+    assert db.fleet.swap["downtime"] == 1.0 and "changed" not in db.fleet.steps
+
+
+def test_a_link_to_another_users_file_is_not_written_through():
+    db, modules = member({"stat": [{"stat": FILE}, {"stat": {"uid": 7}}]})
+    with pytest.raises(FleetError, match="symbolic link"):
+        server.restore_config(db)
+    assert "copy" not in modules.names
+
+
+def test_a_process_that_outlives_the_init_script_fails_the_stop():
+    running = {"node": {"processes": [{"pid": 9}], "service": {"scripts": ["/etc/init.d/influxdb"]}}}
+    db, modules = member({"node_info": running, "command": {"failed": True}})
+    with pytest.raises(FleetError, match="process 9 is still running"):
+        server.require_stopped(db)
+    assert modules.arguments("command")[0]["argv"] == ["/etc/init.d/influxdb", "stop"]
+
+
+def test_a_difference_is_published_before_it_fails_the_first_node():
+    totals = {"totals": {"values": 1, "databases": 1}, "level": "points"}
+    result = {"fingerprint": totals, "differences": ["cpu"], "difference_count": 1, "additions": []}
+    db, _ = member({"slurp": slurped(json.dumps(totals)), "influxdb_legacy_fingerprint": result}, "ab")
+    verify.compare_data(db)
+    with pytest.raises(FleetError, match="1 difference: cpu"):
+        verify.require_same_data(db)
+
+
+@pytest.mark.parametrize(
+    ("record", "error"),
+    [({}, "on b: none"), (DIFFERS, "on b: 1 difference"), ({**SAME, "skipped": ["x"]}, "only partly")],
+)
+def test_a_member_takes_the_verdict_of_the_first_node(record, error):
+    db, _ = member(members="ba", peer={"fleet_fingerprint": record})
+    with pytest.raises(FleetError, match=error):
+        verify.require_same_data(db)
+    assert db.fleet.fingerprint == record
+
+
+@pytest.mark.parametrize(
+    ("node", "failure", "expected"),
+    [
+        (later(), {}, ["node_service", "node_note"]),
+        ({**later(), "server": None}, {}, ["node_note"]),
+        (later(note=NOTE), {}, []),
+        (known(), {"status": "failed"}, []),
+    ],
+)
+def test_only_the_rollback_of_a_finished_upgrade_records_the_service_again(node, failure, expected):
+    db, modules = member(influxdb_legacy_node=node, fleet_failure=failure)
+    rollback.prepare_rollback(db)
+    assert modules.names[1:] == expected and bool(db.stopped) is not bool(node["resume"])
+
+
+@pytest.mark.parametrize(("address", "copies"), [(OPEN, 0), (CLOSED, 1)])
+def test_a_node_whose_swap_never_began_restarts_with_its_own_configuration(address, copies):
+    stats = [{"stat": one} for one in ({"exists": False}, FILE, FILE)]
+    db, modules = member({"stat": stats}, influxdb_legacy_address=address)
+    rollback.restore(db)
+    assert db.restarts and "node_swap" not in modules.names and db.address["port"] == 8086
+    assert [(one["src"], one["mode"]) for one in modules.arguments("copy")] == [(db.own_config, "0640")] * copies
+
+
+@pytest.mark.parametrize(("change", "address"), [(NOTE, CLOSED), (NOTE, OPEN), (LATER, OPEN)])
+def test_a_rollback_preserves_todays_configuration_but_not_the_temporary_one(change, address):
+    db, modules = member(change=change, influxdb_legacy_address=address, direction="rollback")
+    rollback.restore(db)
+    [swap] = modules.arguments("node_swap")
+    assert swap["preserve"] == [db.config_path] * (address is OPEN) and "roll_forward" not in swap
+    assert ("command" in modules.names, db.restarts) == (change is NOTE, False)
+
+
+def test_the_free_space_is_read_despite_a_login_message():
+    shell = {"stdout": f"Welcome\n{inspection.DF_MARK}\n{DF}\n".replace("\n", "\r\n")}
+    node = {**known(ANSWER, state={"exists": False}), "processes": []}
+    results = {"shell": shell, "influxdb_legacy_info": {}, "node_package": {"source": "cache", "version": "0.7.3"}}
+    facts = {"fleet_kept": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
+    db, _ = member(results, influxdb_legacy_node=node, **facts)
+    inspection.preflight(db)
+    assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]
