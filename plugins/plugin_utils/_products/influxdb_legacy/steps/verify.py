@@ -52,7 +52,6 @@ def record_verified(db: InfluxLegacy) -> None:
     require_together(db.fleet, "service compared")
     db.host.write_json(f"{db.fleet.backup_dir}/proved.json", db.fleet.fingerprint)
     db.host.remove(db.marker)
-    db.fleet.safe_state = ""
 
 
 def read_records(db: InfluxLegacy) -> list[str]:
@@ -69,6 +68,7 @@ def clean_up(db: InfluxLegacy) -> None:
     old_shards = _remove_or_measure(db) if db.node["server"]["storage"]["old_shards"] else ""
     parts = [f"{fleet.plan_node['to']} responds", fleet.fingerprint.get("sentence"), old_shards]
     fleet.phase_detail = ", ".join(filter(None, parts))
+    fleet.safe_state = ""  # not earlier: a rollback after a failed removal would discard acknowledged writes
 
 
 def _remove_or_measure(db: InfluxLegacy) -> str:

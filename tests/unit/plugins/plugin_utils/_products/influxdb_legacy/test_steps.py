@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import json
+from contextlib import nullcontext
 
 import pytest
 
@@ -216,3 +217,17 @@ def test_the_free_space_is_read_despite_a_login_message():
     db, _ = member(results, influxdb_legacy_node=node, **facts)
     inspection.preflight(db)
     assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]
+
+
+@pytest.mark.parametrize("fails", [True, False])
+def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails):
+    results = {"find": {"files": [{"path": "x"}]}, "influxdb_migrated_shards": {"failed": fails, "msg": "Refused"}}
+    results["slurp"] = {**slurped(json.dumps(SAME)), "source": f"/backup/{NOTE['id']}/proved.json"}
+    node = later(state={"exists": True})
+    db, _ = member(results, influxdb_legacy_node=node, influxdb_legacy_cleanup=True, fleet_steps=["shard spaces"])
+    upgrade.disable_rollback(db)
+    verify.compare_service(db)
+    verify.record_verified(db)
+    with pytest.raises(FleetError, match="Refused") if fails else nullcontext():
+        verify.clean_up(db)
+    assert bool(db.fleet.safe_state) is fails
